@@ -52,10 +52,8 @@ def membership_plan(
     try:
         discovery = discovery_from_result(desired, authoritative)
         config = {"node_basename": node_basename, "include_not_ready": include_not_ready}
-        # The strategy is unknown here. Only DNS strategies return ``answers``, and most of them may omit live nodes.
-        may_omit_live_nodes = bool(discovery.answers)
         checked_policy = parse_policy(
-            validate_options(topology, POLICY_SPEC, _require_mapping("policy", policy)), config, may_omit_live_nodes
+            validate_options(topology, POLICY_SPEC, _require_mapping("policy", policy)), config, discovery.is_generated
         )
         # The caller's nodes may have names of any form, such as URLs.
         if not any("/" in name for name in discovery.names):

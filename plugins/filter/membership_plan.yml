@@ -47,10 +47,8 @@ DOCUMENTATION:
         - The limits on the plan, with the keys and defaults of O(selfheal.cluster.membership#module:policy).
         - The filter sees only one discovery, so with C(absent_for) above 0 every prune is refused (C(not_yet)). The
           value 0 declares that every answer of the source lists all nodes.
-        - A discovery that has the key C(answers) comes from DNS and may omit running nodes. Unless C(absent_for) is
-          set, no live member is then pruned. Set C(absent_for=0) with
-          O(selfheal.cluster.membership#module:strategy=kubernetes_dns) and
-          O(selfheal.cluster.membership#module:strategy=kubernetes_dns_srv), whose answers always list all nodes.
+        - If the discovery is C(generated), a live member is pruned only with C(absent_for=0) and C(prune_live=true),
+          because the filter cannot know whether the source has ever listed it.
       type: dict
       default: {}
     facts:

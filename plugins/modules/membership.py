@@ -272,7 +272,7 @@ missing:
 extra:
   description:
     - The members in O(policy.scope) that the source does not list after the run, such as a retired node that waits for
-      O(policy.absent_for). Protected members are included.
+      O(policy.absent_for). Guests and protected members are included.
     - It is empty unless RV(status) is V(complete).
   returned: always
   type: list

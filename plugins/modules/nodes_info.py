@@ -162,6 +162,11 @@ answers:
       description: Whether the nameserver declares itself authoritative for the zone and not recursive.
       type: bool
       sample: false
+generated:
+  description: Whether the list is generated, and not written by a person.
+  returned: if it is
+  type: bool
+  sample: true
 still_running:
   description: Nodes that the source does not list but that a cross-check found running, such as running pods. They are
     not pruned.

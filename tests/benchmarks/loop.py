@@ -54,7 +54,7 @@ def looping(count: int, interval: float) -> Iterator[tuple[KubeDouble, list[Beam
             "strategy": "kubernetes",
             "config": {"namespace": api.namespace, "node_basename": BASENAME, **api.auth},
             "driver_config": {"cookie": COOKIE, "port": nodes[0].port},
-            "policy": {"confirmation_interval": 0},
+            "policy": {"confirmation_interval": 0, "absent_for": 0},
             "duration": _ONE_DAY,
             "interval": interval,
             "watch": True,

@@ -36,7 +36,7 @@ def topologies(api: KubeDouble, port: int | None) -> dict[str, object]:
     chat = {"strategy": "kubernetes", "config": config, "driver_config": {"cookie": COOKIE, "port": port}}
     return {
         "plugin": "selfheal.cluster.nodes",
-        "topologies": {"chat": {**chat, "policy": {"confirmations": 1, "max_prune": "100%"}}},
+        "topologies": {"chat": {**chat, "policy": {"absent_for": 0, "confirmations": 1, "max_prune": "100%"}}},
     }
 
 

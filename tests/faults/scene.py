@@ -24,7 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.record i
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, join, wait_whole
-from tests.harness.erlang.clusters import clear_link_events, lost_links, run_once
+from tests.harness.erlang.clusters import AT_ONCE, clear_link_events, lost_links, run_once
 from tests.harness.sources.inventory import printing, write_script
 
 RUNS_PER_FAULT = 3
@@ -179,7 +179,9 @@ def five_node_mesh(rows: list[Row], group: str, strategy: str) -> Iterator[Fault
     """Start five nodes in a full mesh. The caller sets the topology's ``config``, which depends on their addresses."""
     with beams(5) as nodes:
         join(nodes)
-        yield FaultSetup(nodes, options(nodes, strategy), rows, group)
+        topology = options(nodes, strategy)
+        topology["policy"].update({} if strategy == "static" else AT_ONCE)
+        yield FaultSetup(nodes, topology, rows, group)
 
 
 def options(nodes: Sequence[Beam], strategy: str) -> dict[str, Any]:

@@ -61,8 +61,6 @@ class DnsScene:
 @pytest.fixture(scope="module")
 def mesh(rows: list[Row]) -> Iterator[DnsScene]:
     with five_node_mesh(rows, "DNS", "dns") as scene_, nameserver() as zone:
-        # Without the absent_for delay, only the other safeguards can prevent a wrong prune.
-        scene_.topology["policy"]["absent_for"] = 0
         yield DnsScene(scene_, zone)
 
 

@@ -25,6 +25,7 @@ def test_dns_answers_with_random_subsets_of_the_nodes_cause_no_prune(
     with beams(members) as nodes:
         join(nodes)
         scene = FaultSetup(nodes, options(nodes, "dns"), rows, "DNS")
+        scene.topology["policy"]["prune_live"] = True  # these runs keep no state, so each omitted node would be a guest
         fault = samples([node.address for node in nodes], SIZE, seed=members)
         if via_cache:
             # The cache's clock advances with each query, so every second run gets the previous run's answer.

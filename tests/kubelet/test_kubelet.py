@@ -42,6 +42,7 @@ def _for_emulation(block):
         topology = content["topologies"]["chat"]
         topology["config"]["timeout"] = topology["driver_config"]["timeout"] = 60
         topology["lock_timeout"] = 600
+        topology.setdefault("policy", {})["absent_for"] = 0  # so that the removal does not take five minutes
     elif block.file == "schedule.yml":
         container = {"name": "converge", "readinessProbe": probe, "livenessProbe": {**probe, "periodSeconds": 120}}
         container["env"] = [{"name": name, "value": value} for name, value in API_TIMEOUT.items()]

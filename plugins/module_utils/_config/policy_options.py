@@ -24,7 +24,7 @@ _WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
 # The etcd driver distinguishes members of the same name as "name (id)", and patterns are split at that space.
 _NODE_NAME_PATTERN = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")
 _DEFAULT_ABSENCE_LIVE = 300.0
-"""The default seconds for which a live member must be absent from a source that may omit live members."""
+"""The default seconds for which a running member must be absent from a list that no person writes."""
 _DEFAULT_ABSENCE_TABLE = 600.0
 """The default seconds for which a table member must be absent. It holds data, and could only return with a new ID."""
 
@@ -62,7 +62,7 @@ def _parse_value(key: str, value: Any) -> Any:
 def parse_policy(
     options: Mapping[str, Any],
     config: Mapping[str, Any],
-    may_omit_live_members: bool = False,
+    is_generated: bool = False,
     keeps_table: bool = False,
     extra_configs: Sequence[Mapping[str, Any]] = (),
 ) -> Policy:
@@ -73,8 +73,7 @@ def parse_policy(
     ``node_basename`` is set; otherwise no members.
 
     :param config: the strategy's config, for the basename options and ``include_not_ready``.
-    :param may_omit_live_members: whether the source may omit running members. If so, they must by default be absent for
-        some time before they are pruned.
+    :param is_generated: whether the strategy alone shows that no person writes the list.
     :param keeps_table: whether the cluster keeps a member table.
     :param extra_configs: the configs of the further sources, each of which adds to the default scope.
     :raises OptionError: a value is out of range.
@@ -93,6 +92,7 @@ def parse_policy(
         scope = _scope_of_basenames(configs)
     if keeps_table:
         values.setdefault("absent_for", _DEFAULT_ABSENCE_TABLE)
+    absent_from_generated = values.get("absent_for", _DEFAULT_ABSENCE_LIVE)
     return Policy(
         **{
             **values,
@@ -106,7 +106,8 @@ def parse_policy(
         written_scopes=written_scopes,
         include_not_ready=bool(config.get("include_not_ready")),
         scope_of_nodes=of_nodes,
-        absent_for_live=values.get("absent_for", _DEFAULT_ABSENCE_LIVE if may_omit_live_members else 0.0),
+        absent_for_live=absent_from_generated if is_generated else values.get("absent_for", 0.0),
+        absent_from_generated=absent_from_generated,
     )
 
 
@@ -117,13 +118,13 @@ def _scope_of_basenames(configs: Iterable[Mapping[str, Any]]) -> list[str]:
 def parse_policy_of_run(
     params: Mapping[str, Any],
     config: Mapping[str, Any],
-    may_omit_live_members: bool,
+    is_generated: bool,
     keeps_table: bool = False,
     extra_configs: Sequence[Mapping[str, Any]] = (),
 ) -> Policy:
     """Return the policy (see :func:`parse_policy`) with the options ``policy_override`` and ``remove`` applied."""
     options, override, remove = params.get("policy") or {}, params.get("policy_override"), params.get("remove")
-    policy = parse_policy(options, config, may_omit_live_members, keeps_table, extra_configs)
+    policy = parse_policy(options, config, is_generated, keeps_table, extra_configs)
     if override:
         validated = ArgumentSpecValidator(POLICY_SPEC).validate(override)
         if validated.error_messages:
@@ -132,7 +133,7 @@ def parse_policy_of_run(
             )
         changed = {key: validated.validated_parameters[key] for key, value in override.items() if value is not None}
         changed["protect"] = [*(options.get("protect") or ()), *changed.get("protect", ())]
-        merged = parse_policy({**options, **changed}, config, may_omit_live_members, keeps_table, extra_configs)
+        merged = parse_policy({**options, **changed}, config, is_generated, keeps_table, extra_configs)
         policy = replace(merged, written_scopes=policy.written_scopes)  # the run keeps the topology's state
     check_protect_patterns(policy.protect)
     check_scope_patterns(policy.scope)

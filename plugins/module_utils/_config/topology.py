@@ -129,9 +129,9 @@ def parse_topology(params: Mapping[str, Any], uses_driver: bool = True) -> Topol
                 refuse_unused(find_unused_ports(one, driver, driver_config))
             parts.append(_fit_source_to_driver(one, source, options, driver_config))
     source = replace(parts[0], extra=tuple(parts[1:]))
-    may_omit = any(one.may_omit_live_members for one in strategies.get_capabilities(source))
+    is_generated = not all(one.may_be_written for one in strategies.get_capabilities(source))
     policy = parse_policy_of_run(
-        params, source.config, may_omit, options.keeps_table, [one.config for one in source.extra]
+        params, source.config, is_generated, options.keeps_table, [one.config for one in source.extra]
     )
     if uses_driver:
         refuse_unused(find_unused_for_driver(params))

@@ -70,6 +70,7 @@ class Code(StringEnum):
     CLUSTER_FAULT = "cluster_fault"
     CLUSTER_RISK = "cluster_risk"
     FORMER_MEMBERS = "former_members"
+    GUESTS = "guests"
     OLD_SIDE_LINKED = "old_side_linked"
     UNTESTED_VERSION = "untested_version"
     CHECK_SKIPPED = "check_skipped"

@@ -127,7 +127,7 @@ class Discovery:
     ``still_running``: nodes that the source omits but that a second query (the cross-check) finds running. That query
     is made only when a removal is being confirmed.
     ``samples``: whether the nodes were merged from several answers that each listed only some of them.
-    ``is_generated``: whether a program or a plugin made the list, which may therefore change without an edit.
+    ``is_generated``: whether no person writes the list, which may therefore change without an edit.
     ``notes``: messages for users that do not make the discovery partial.
     ``listings``: what each source lists, if the topology has several.
     ``has_only_spares``: whether all problems are spare hosts, which block removals but are no fault of the cluster.
@@ -220,6 +220,10 @@ class Discovery:
             if fnmatchcase(basename, one.basename or "*") or any(name.startswith(f"{basename}@") for name in one.names)
         ]
         return matching or self.listings
+
+    def may_generate(self, member: str) -> bool:
+        """Return True if a source that could list the member is not written by a person."""
+        return any(one.is_generated for one in self.possible_sources(member) or (self,))
 
 
 def _as_findings(reasons: Sequence[Union[Finding, str]], code: Code) -> tuple[Finding, ...]:

@@ -170,11 +170,6 @@ class StrategyOptions(Options):
     uses_kubernetes_api: bool = False
     advise_on_host: HostAdvice = advise_to_correct_source
 
-    @property
-    def may_omit_live_members(self) -> bool:
-        """Whether the source may omit running members. If so, the default wait before a prune is several minutes."""
-        return self.samples or self.has_ttl
-
 
 @dataclass(frozen=True)
 class DriverOptions(Options):

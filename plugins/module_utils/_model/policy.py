@@ -46,6 +46,8 @@ class AbsenceEvidence:
     ``old_side``: the former members that run apart, and that ``policy.handover_for`` links to the listed nodes.
     ``returned``: the running members that a run has disconnected, and that are back.
     ``never_listed``: the members that a schedule has seen running, and that its frozen list may simply not know.
+    ``once_listed``: the members that the source has listed and now omits.
+    ``aliases``: maps other names of nodes, such as those of their inventory hosts, to their names or hosts.
     ``cached_for``: the seconds for which a DNS cache may repeat the last answer, which would not count as a poll.
     ``clock``: a function that formats an age in seconds as a time. None if polls are not stored between runs.
     ``state_problem``: why the state is unusable, if it is.
@@ -66,6 +68,8 @@ class AbsenceEvidence:
     returned: frozenset[str] = frozenset()
     never_listed: frozenset[str] = frozenset()
     cached_for: float = 0.0
+    once_listed: frozenset[str] = frozenset()
+    aliases: Mapping[str, frozenset[str]] = field(default_factory=dict)
 
     def seconds_absent(self, name: str) -> float:
         """Return the node's seconds of absence from the source that count towards ``policy.absent_for``, or 0."""
@@ -100,13 +104,16 @@ class Policy:
 
     ``prune_live``: whether running members may be pruned. With None, the driver's rules decide.
     ``absent_for``, ``absent_for_live``: how long a dead or a running member must be unlisted before it is pruned. The
-    option sets both. Their defaults differ if the source may list only some of its nodes.
+    option sets both. Their defaults differ if no person writes the list.
+    ``absent_from_generated``: the value of ``absent_for_live`` for such a list.
     ``include_not_ready``: whether nodes that are not ready are connected. It comes from the strategy's config.
     ``joins_published``: whether the nodes in ``Discovery.published`` are connected too. It comes from the driver.
     ``scope_of_nodes``: whether the scope is derived from the discovered nodes' basenames (the part before the ``@``).
     ``written_scopes``: for each source, the scope exactly as the user wrote it, or else the source's own default. It is
     part of the state directory's name.
     ``remove``: the option ``remove``: the only members that may be pruned, by name or ID. None if it is not set.
+    ``protected_members``: the members that ``protect`` matches by another name than their own.
+    ``unplaced``: the entries of ``protect`` that may be an unknown name of any member.
     """
 
     prune: bool = _option("bool", True)
@@ -131,11 +138,18 @@ class Policy:
         DURATION, 0.0, limits=(0, 7 * SECONDS_PER_DAY), may_be_unset=True, is_driver_specific=True
     )
     absent_for_live: float = 0.0
+    absent_from_generated: float = 0.0
     include_not_ready: bool = False
     joins_published: bool = False
     scope_of_nodes: bool = False
     written_scopes: tuple[tuple[str, ...], ...] = field(default=((),), compare=False)
     remove: Optional[tuple[str, ...]] = None
+    protected_members: frozenset[str] = frozenset()
+    unplaced: tuple[str, ...] = ()
+
+    def with_delay_for(self, discovery: Discovery) -> Policy:
+        """Return the policy for this list. Only a discovery shows whether a plugin generates an inventory."""
+        return replace(self, absent_for_live=self.absent_from_generated) if discovery.is_generated else self
 
     def with_resolved_scope(self, discovery: Discovery) -> Policy:
         """Return the policy, with ``scope`` (the names that may be pruned) derived from the discovered nodes.

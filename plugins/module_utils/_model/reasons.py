@@ -32,6 +32,7 @@ class Reason(StringEnum):
     NOT_DESIRED = "not_desired"
 
     # Why a node is kept as it is.
+    GUEST = "guest"
     HANDOVER = "handover"
     NOT_READY = "not_ready"
     OUT_OF_SCOPE = "out_of_scope"
@@ -84,6 +85,7 @@ class Reason(StringEnum):
     UNCONFIRMED = "unconfirmed"
     UNIDENTIFIED = "unidentified"
     UNKNOWN = "unknown"
+    UNPLACED = "unplaced"
     UNSEEN = "unseen"
     UNSTARTED = "unstarted"
     UNSTEADY = "unsteady"

@@ -20,6 +20,12 @@ from .._model.reasons import Reason
 from .._rules.base import Rules
 
 
+def is_in_database(name: str, observation: Observation) -> bool:
+    """Return True if the node of a mesh is also a member of a database, such as RabbitMQ or a shared Mnesia schema."""
+    tables = (view.table for observer, view in observation.views.items() if observer != name and view.table)
+    return name in observation.embedded_database_reports or any(name in (one.members or ()) for one in tables)
+
+
 def why_disconnect_is_unsafe(name: str, observation: Observation, rules: Rules) -> Optional[str]:
     """Return why the member may not be disconnected, or None if it may."""
     if "disconnect" not in rules.by_link:

@@ -16,7 +16,8 @@ from .._model.reasons import Reason
 from .._rules.base import Rules, describe_wait_for_silent_members, refuse_connect_for
 from .gates import ChangeBlockers
 from .other_membership import compare_member_lists, describe_embedded_database_faults, refuse_harmful_connects
-from .prune import is_protected, mark_if_draining, prune_actions, undesired_members
+from .protection import is_protected, with_placed_entries
+from .prune import mark_if_draining, prune_actions, undesired_members
 from .separation import find_nodes_to_keep_out
 
 
@@ -41,7 +42,8 @@ def plan(
     """
     if discovery.status == FAILED:
         raise ValueError("cannot plan from a failed discovery")
-    policy = policy.with_resolved_scope(discovery)
+    policy = policy.with_resolved_scope(discovery).with_delay_for(discovery)
+    policy = with_placed_entries(policy, discovery, observation, absence.aliases, absence.known)
     held = (Action(PRUNE, name, Reason.NOT_DESIRED) for status in gates.holds for name in status.hold.nodes)
     kept = _find_held_actions(held, observation, rules, gates)
     kept.update((name, Refusal(detail, Reason.MAINTENANCE)) for name, detail in gates.maintenance.items())

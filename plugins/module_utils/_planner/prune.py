@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from fnmatch import fnmatchcase
 from typing import Iterator, Mapping, Optional, Sequence
 
 from .._model.aliases import AliasIndex
@@ -20,10 +19,15 @@ from .._model.policy import PRUNE_WINDOW, AbsenceEvidence, Policy, format_minute
 from .._model.reasons import Reason
 from .._rules.base import Rules
 from .absence import count_polls_to_wait
-from .other_membership import why_disconnect_is_unsafe
+from .other_membership import is_in_database, why_disconnect_is_unsafe
+from .protection import is_protected
 
 _DELETE_DATABASE_ADVICE = (
     ". Delete the member's database before you start it again, or it will rejoin the cluster by itself"
+)
+_GUEST = (
+    "the node runs, and no run has seen it in the source, so it stays as a guest. If it should leave, stop it, or name "
+    "it in converge_remove"
 )
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
@@ -34,6 +38,7 @@ OVERRIDABLE_REFUSALS = (
     Reason.NOT_YET,
     Reason.PRUNE_OFF,
     Reason.TOO_FEW_DESIRED,
+    Reason.UNPLACED,
 )
 """The refusals that may not apply to a member which a person names for removal."""
 _MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
@@ -66,9 +71,11 @@ def prune_actions(
     undesired = sorted(undesired_members(discovery, observation))
     unidentified = observation.unreachable.keys() - observation.responding_or_linked_nodes if undesired else set()
     aliases = AliasIndex(node for node in discovery.nodes if node.name in unidentified)
+    guests = _find_guests(discovery, observation, policy, rules, absence)
     for name in undesired:
         verdict = (
             _keep_if_exempt(name, observation, policy)
+            or (Action(KEEP, name, Reason.GUEST, detail=_GUEST) if name in guests else None)
             or _keep_during_handover(name, policy, absence)
             or _refuse_unless_named(name, observation, policy)
             or (_refuse_prune(name, kept[name].code, kept[name].cause) if name in kept else None)
@@ -86,8 +93,9 @@ def prune_actions(
         else:
             candidates.append((name, verdict or _refuse_unless_approved(name, discovery, observation, policy)))
     replaced = frozenset(name for name, _why in candidates if _is_replaced(name, observation, rules, absence))
+    members = (discovery.names & observation.members).union(undesired) - guests
     limit_refusal = _refuse_if_over_prune_limits(
-        [name for name, _why in candidates], replaced, discovery, observation, policy, recently_pruned
+        [name for name, _why in candidates], replaced, members, discovery, observation, policy, recently_pruned
     )
     too_few = refuse_if_source_lists_minority([name for name, _why in candidates], discovery, observation.member_table)
     if policy.remove is not None or (limit_refusal and limit_refusal.code != Reason.MIN_NODES):
@@ -177,6 +185,18 @@ def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Opti
     return None
 
 
+def _find_guests(
+    discovery: Discovery, observation: Observation, policy: Policy, rules: Rules, absence: AbsenceEvidence
+) -> frozenset[str]:
+    """Return the running nodes of a mesh that a generated list has never had, unless a person has said they may go."""
+    if not rules.is_mesh or policy.prune_live:
+        return frozenset()
+    unknown = observation.responding_or_linked_nodes.difference(
+        discovery.names, absence.once_listed, policy.remove or ()
+    )
+    return frozenset(name for name in unknown if discovery.may_generate(name) and not is_in_database(name, observation))
+
+
 def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Optional[Action]:
     if absence.elapsed.get(name, 0.0) >= policy.handover_for:
         return None
@@ -191,20 +211,6 @@ def _refuse_unless_named(name: str, observation: Observation, policy: Policy) ->
     if policy.remove is None or observation.member_key(name) in policy.remove:
         return None
     return _refuse_prune(name, Reason.NOT_NAMED, "this run removes only the members that converge_remove names")
-
-
-def is_protected(name: str, policy: Policy) -> bool:
-    return any(_matches_in_any_spelling(pattern, name) for pattern in policy.protect)
-
-
-def _matches_in_any_spelling(pattern: str, name: str) -> bool:
-    """Return True if a ``policy.protect`` pattern matches the member's name or host, in any spelling."""
-    if fnmatchcase(name, pattern):
-        return True
-    loose = spelling_insensitive_key(pattern)
-    # Patterns are split at spaces, so a name that contains spaces is matched word by word.
-    words = [spelling_insensitive_key(word) for word in name.split()]
-    return any(fnmatchcase(part, loose) for word in words for part in (word, word.rpartition("@")[2]))
 
 
 def _refuse_if_absence_unproven(
@@ -411,6 +417,14 @@ def _refuse_unless_approved(
     """Refuse the removal of a running member that is due, if a person has to decide about it."""
     if policy.remove is not None or name not in observation.responding_or_linked_nodes:
         return None
+    if policy.unplaced:
+        return _refuse_prune(
+            name,
+            Reason.UNPLACED,
+            f"policy.protect has {', '.join(policy.unplaced)}, which matches no known node or inventory host, and may "
+            "mean this running member. Write the node's full name or address there, delete the entry, or name the "
+            "member in converge_remove",
+        )
     empty = next((one.label for one in discovery.possible_sources(name) if not one.names), None)
     if empty:
         return _refuse_prune(
@@ -471,6 +485,7 @@ def _is_replaced(name: str, observation: Observation, rules: Rules, absence: Abs
 def _refuse_if_over_prune_limits(
     candidates: Sequence[str],
     replaced: frozenset[str],
+    members: frozenset[str],
     discovery: Discovery,
     observation: Observation,
     policy: Policy,
@@ -483,7 +498,6 @@ def _refuse_if_over_prune_limits(
             "the source lists no nodes at all. Check the source, or set policy.allow_empty: true if that is expected",
             Reason.EMPTY,
         )
-    members = undesired_members(discovery, observation) | (discovery.names & observation.members)
     refusal = _refuse_if_too_many_leave(candidates, replaced, members, observation, policy, recently_pruned)
     if refusal:
         return refusal

@@ -38,9 +38,10 @@ class Announcer:
         self._steps: set[tuple[str, Optional[str]]] = set()
         self._conditions: dict[str, str] = {}
         self._departed: dict[str, KnownMember] = {}
+        self._cut_off: Optional[frozenset[str]] = None
 
     def start_run(self) -> None:
-        self._steps, self._departed = set(), {}
+        self._steps, self._departed, self._cut_off = set(), {}, None
         if self._log.has_hook and (why := self._state.why_temporary):
             cause = f"the hook on_event misses the changes between jobs, and removals may be refused, because {why}"
             self._state.warn(Finding(cause, Code.STATE_NOT_SHARED))
@@ -65,12 +66,16 @@ class Announcer:
         """
         has_read = bool(record.sightings) and not (record.discovery and record.discovery.status == FAILED)
         planned = self._explain_planned_stops(record.sightings[-1]) if has_read else {}
+        if has_read and self._cut_off is None:
+            self._cut_off = _find_cut_off(self._log.roster or {}, record)
         baseline, found = self._find_changes(record, is_final) if has_read else (None, [])
         self._departed.update({one.node: one.before for one in found if one.before and one.event == LEFT})
         changes = [(one, self._describe_change(one, record, planned)) for one in found]
         listed = record.discovery.names - planned.keys() if record.discovery else ()
         crashes = {one.node for one, event in changes if one.is_loss and one.node in listed and not event["by"]}
         has_result = has_read and is_final and bool(record.observation.peer_lists or record.verdict == Verdict.EMPTY)
+        repaired = record.nodes_connected_by_run.intersection(self._cut_off or (), listed) if has_result else ()
+        relinked = frozenset(repaired).difference(self._departed)
         checkup = self._examine(record, crashes) if has_result else Checkup()
         compared = self._state.store.state.maintained if has_result else frozenset()
         is_wanted = self._log.has_hook or self._state.store.state.backlog
@@ -79,7 +84,8 @@ class Announcer:
         conditions = None
         if is_wanted and is_final:
             conditions = self._find_conditions(record, events, self._log.shorten(_find_main_cause(checkup, planned)))
-        record.stored_events += self._log.record(News(baseline, changes, steps, conditions, checkup, crashes, compared))
+        news = News(baseline, changes, steps, conditions, checkup, crashes, compared, relinked)
+        record.stored_events += self._log.record(news)
         record.extras.waiting_events = self._log.waiting_count
         if self._state.store.is_unusable:
             self._conditions = {}
@@ -217,6 +223,11 @@ class Announcer:
         ):
             details["identity"]["hosts"].insert(0, address)  # the host in the node's name may not resolve here
         return self._log.build_event(event["event"], node, event["reason"], is_own, **details)
+
+
+def _find_cut_off(roster: Roster, record: RunRecord) -> frozenset[str]:
+    """Return the members that were outside the largest island when the run began."""
+    return frozenset(name for island in (record.events.first_islands or ())[1:] for name in island if name in roster)
 
 
 def _find_main_cause(checkup: Checkup, planned: Mapping[str, str]) -> str:

@@ -295,8 +295,8 @@ class Round:
 
     def _record_initial_plan(self, draft: PlanWithInputs) -> None:
         discovery, _earlier, observation, planned = draft
-        protected = (action.node for action in planned.actions if action.reason == Reason.PROTECTED)
-        unwanted = observation.responding_or_linked_nodes.difference(discovery.names, protected)
+        welcome = (action.node for action in planned.actions if action.reason in (Reason.PROTECTED, Reason.GUEST))
+        unwanted = observation.responding_or_linked_nodes.difference(discovery.names, welcome)
         self._record.record_returned_members(self._state.run_log.departure_times(unwanted))
         self._record.record_plan(discovery, observation, planned, self._driver.rules)
         if discovery.nodes and not observation.peer_lists:

@@ -23,10 +23,11 @@ from .._model.plan import Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._planner.plan import plan
-from .._planner.prune import is_protected
+from .._planner.protection import is_protected
 from .._results.address_advice import with_address_advice, with_port_forward_advice
 from .._results.record import RunRecord
 from .._rules.base import Rules
+from .._state.safeguards.aliases import record_aliases
 from .._state.topology_state import TopologyState
 from .._strategies.registry import get_declared_options, has_cross_check
 from .debug_log import log_observation
@@ -145,6 +146,8 @@ class RoundInputs:
             self._state.absence.restart_timers_of_returned_members(observation)
         self._state.absence.record_members(observation)
         self._state.never_listed.record(discovery, observation)
+        self._state.never_listed.forget_former_members(discovery, observation)
+        record_aliases(self._state.store, self.policy.protect, discovery, observation)
         self._state.cluster.record_fork(discovery, observation)
         self._state.pause.read_other_states(discovery, observation)
         return observation
@@ -227,6 +230,8 @@ class RoundInputs:
             old_side=old_side,
             returned=state.evictions.find_returned(observation),
             never_listed=state.never_listed.find(discovery, observation),
+            once_listed=state.never_listed.find_once_listed(observation),
+            aliases=state.store.state.aliases,
         )
         planned = plan(discovery, observation, policy or self.policy, rules, earlier, pruned, absence, gates=gates)
         return PlanWithInputs(discovery, earlier, observation, planned)

@@ -35,6 +35,7 @@ def discovery_to_result(discovery: Discovery) -> Dict[str, Any]:
         "answers": [answered._asdict() for answered in discovery.answers],
         "still_running": sorted(discovery.still_running),
         "notes": list(discovery.notes),
+        "generated": discovery.is_generated,
     }
     return {
         "nodes": [node.as_dict() for node in discovery.nodes],
@@ -74,6 +75,7 @@ def discovery_from_result(listing: Any, authoritative: bool = True) -> Discovery
         answers=tuple(_parse_source_answer(answer) for answer in _parse_list(listing, "answers")),
         still_running=frozenset(_parse_strings(listing, "still_running")),
         notes=_parse_strings(listing, "notes"),
+        is_generated=bool(listing.get("generated") or listing.get("answers")),
     )
 
 

@@ -66,6 +66,11 @@ def refusal_findings(plan: Plan) -> list[Finding]:
     )
 
 
+def guest_findings(plan: Plan) -> list[Finding]:
+    guests = (one for one in plan.actions if one.reason == Reason.GUEST)
+    return group_findings(Finding(one.detail, Code.GUESTS, nodes=(one.node,)) for one in guests)
+
+
 def refusal_causes(plan: Plan) -> list[RefusalCause]:
     return [
         {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": one.reason}

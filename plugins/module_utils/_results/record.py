@@ -36,6 +36,7 @@ from .findings import (
     discovery_findings,
     format_warnings,
     group_findings,
+    guest_findings,
     refusal_findings,
     step_finding,
     unreachable_findings,
@@ -362,6 +363,7 @@ class RunRecord:
         return [
             *group_findings(found),
             *refusals,
+            *guest_findings(plan),
             *group_findings(plan.broken_links),
             *(replace(one, is_fatal=self._is_unreachable_node_fatal) for one in unreachable),
         ]

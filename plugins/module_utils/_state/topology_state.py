@@ -205,5 +205,6 @@ def _open_state_for_trial(
         with suppress(StateError):  # a trial may lack the schedule's volume
             own, stored = state.store.state, backend.read(backend.clock()) or state.store.state
             own.node_lists, own.known, own.never_listed = stored.node_lists, stored.known, stored.never_listed
+            own.once_listed, own.aliases = stored.once_listed, stored.aliases
             own.pause = stored.pause
     return state

@@ -106,7 +106,8 @@ def discover(source: Source, attempt: int = 0) -> Discovery:
         polls = [start_daemon_thread(partial(discover, one, attempt)) for one in source.parts]
         return unite(source.parts, [one.result() for one in polls])
     with options_under(source.prefix):
-        return _poll_one_source(source, attempt)
+        found = _poll_one_source(source, attempt)
+    return found if _OPTIONS[source.strategy].may_be_written else found.derive(is_generated=True)
 
 
 def _poll_one_source(source: Source, attempt: int) -> Discovery:

@@ -20,6 +20,7 @@ _MAX_EXPANDED = 14
 _MAX_PEERS_SHOWN = 12
 _MAX_WITH_REMARKS = 200
 _KEEP_REMARKS: dict[str, str] = {
+    Reason.GUEST: "a guest, so it is not pruned",
     Reason.NOT_READY: "not ready",
     Reason.TERMINATING: "stopping",
     Reason.OUT_OF_SCOPE: "outside policy.scope, so it is not pruned",

@@ -64,7 +64,7 @@ def next_step_from_options(
         policy = parse_policy_of_run(
             {key: validated.pop(key) for key in ("policy", "policy_override", "remove")},
             source.config,
-            get_declared_options(source.strategy).may_omit_live_members,
+            not get_declared_options(source.strategy).may_be_written,
         )
         unused: tuple[str, ...] = ()
         if parse_watch_option(validated.pop("watch") or False):

@@ -28,6 +28,8 @@ MODES: dict[str, dict[str, Any]] = {
     "no-connect-all": {"connect_all": False},
 }
 """The kernel configurations under test, as options of :class:`Beam`."""
+AT_ONCE = {"absent_for": 0, "prune_live": True}
+"""A policy without the delay and without guests, so that only the other safeguards can prevent a wrong prune."""
 SLOW_TICKS = ("-kernel", "net_ticktime", "600")
 """The arguments with which a frozen node stays linked for a whole test, even on a busy machine."""
 

@@ -92,3 +92,17 @@
   function: _refuse_if_back
   original: 'if "disconnect" not in rules.by_link:'
   reason: Wording only. It adds a sentence to the refusal.
+- file: _planner/protection.py
+  function: update_aliases
+  original: 'for alias in filter(None, set(source_names(node)) if patterns else ()):'
+  mutated: 'for alias in filter(None, set(source_names(node)) if True else ()):'
+  reason: The condition only saves time. Without patterns, no alias matches.
+- file: _planner/protection.py
+  function: with_placed_entries
+  original: 'if not (policy.protect and (unlisted or any(view.table for view in observation.views.values()))):'
+  mutated:
+    - 'if False:'
+    - 'if not (True and (unlisted or any(view.table for view in observation.views.values()))):'
+    - 'if not (policy.protect or (unlisted or any(view.table for view in observation.views.values()))):'
+    - 'if not (policy.protect and True):'
+  reason: The early return only saves time. The two fields matter only for unlisted members.

@@ -87,3 +87,22 @@
   mutated: 'if not state.node_lists and names and polled is not None and polled - 0.01 < (state.scheduled
     or float("-inf")):'
   reason: The margin only covers rounding, so its exact boundary does not matter.
+- file: _state/copies/never_listed.py
+  function: NeverListedMembers.forget_former_members
+  original: 'if gone and not discovery.names.isdisjoint(observation.peer_lists):'
+  mutated: 'if True and not discovery.names.isdisjoint(observation.peer_lists):'
+  reason: The condition only saves an update that would change nothing.
+- file: _state/safeguards/aliases.py
+  function: record_aliases
+  original:
+    - 'if backend and unplaced and observation.responding_or_linked_nodes - discovery.names:'
+    - 'if found or aliases != store.state.aliases:'
+  mutated:
+    - 'if backend and True and observation.responding_or_linked_nodes - discovery.names:'
+    - 'if True:'
+  reason: These conditions only save a search for no pattern, and an update that would change nothing.
+- file: _state/safeguards/aliases.py
+  function: _read_hosts_of_others
+  original: 'for stored in backend.list_states(True):'
+  mutated: 'for stored in backend.list_states(False):'
+  reason: Timing only. With a cached list, a name may stay unplaced until the next run, which keeps members.

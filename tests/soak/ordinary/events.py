@@ -55,6 +55,8 @@ MESH_EVENTS = {
     "unlucky-join": Kind(1, False, {}),
     "unlisted": Kind(1.5, False, {"node": _NODE, "seconds": (5, 15)}),
     "guests": Kind(1.5, False, {"node": _NODE, "count": (1, 2)}),
+    "runners": Kind(3, False, {"node": _NODE, "count": (1, 2)}),
+    "flap": Kind(3, False, {"node": _NODE, "times": (2, 1), "seconds": (5, 15)}),
     "restart-controller": _RESTART_CONTROLLER,
     "by-hand": _BY_HAND,
     # These three need the setting hook, and must reach the chat.

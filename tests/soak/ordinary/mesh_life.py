@@ -290,17 +290,31 @@ class MeshLife(Life):
         await self.restart_controller(0, 0)
         await self._add(1)
 
-    async def guests(self, node: int, count: int) -> None:
+    async def guests(self, node: int, count: int, basename: str = "guest") -> None:
         """Let nodes outside the policy's scope connect to a member, and stay during a deploy of another member."""
         (member,), guests = self._take(node), [self._pods.create() for _number in range(count)]
         for guest in guests:
-            guest.visits = member.name
+            guest.visits, guest.basename = member.name, basename
         await asyncio.gather(*map(self._pods.boot, guests))
         await self.rolling(1, 0)
+        if self.settings.has_controller:
+            await self._check_guests({guest.name for guest in guests if basename == "app"})
         for guest in guests:
             if guest.name in self._leaves.left or not self._mesh.is_linked(guest.name, member.name):
-                self.report("guest", f"{guest.name} is outside the scope, but has lost its link to {member.name}")
+                self.report("guest", f"{guest.name} was never listed, but has lost its link to {member.name}")
         await asyncio.gather(*map(self._remove, guests))
+
+    async def runners(self, node: int, count: int) -> None:
+        """Like ``guests``, but the nodes have the members' basename, as FLAME runners do."""
+        await self.guests(node, count, "app")
+
+    async def flap(self, node: int, times: int, seconds: int) -> None:
+        """Let a running node lose all its links, and again ``seconds`` after they are back."""
+        for pod in self._take(node):
+            for number in range(times):
+                await asyncio.sleep(seconds if number else 0)
+                await self._pods.drop_links(pod)
+                await self._until_meshed()
 
     async def chat_down(self, node: int, hours: int) -> None:
         await Outages(self, self._pods).chat_down(*self._take(node), *self._take(0), hours)
@@ -374,6 +388,17 @@ class MeshLife(Life):
 
         if not await self.wait_for(lambda: count() == int(self.settings.source == "dns"), LONGEST_OUT):
             self.report("cache note", f"the loop reads {self.settings.source}, and has noted a cache {count()} times")
+
+    async def _check_guests(self, names: set[str]) -> None:
+        """Check that the cluster is whole beside guests, and that those in the policy's scope are reported."""
+
+        def is_reported() -> bool:
+            result = self.history.rounds[-1]["result"]
+            reported = {node for one in result["findings"] if one["code"] == "guests" for node in one["nodes"]}
+            return result["verdict"] == "whole" and reported == names
+
+        if not await self.wait_for(is_reported, self.settings.interval + LONGEST_OUT):
+            self.report("guest", f"no round is whole, and reports {sorted(names)} as its guests")
 
     async def _check_prune(self, pod: Pod) -> None:
         """Check that an unlisted node is pruned, and that its return is reported."""

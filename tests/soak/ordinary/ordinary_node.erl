@@ -32,6 +32,9 @@ record() ->
 %% Trap is none, or the name of a new node whose first link ends this node.
 loop(Trap) ->
     receive
+        {udp, _, _, _, "drop"} ->
+            spawn(fun() -> true = is_list(global:disconnect()) end),
+            loop(Trap);
         {udp, _, _, _, Name} ->
             loop(list_to_atom(Name));
         {nodeup, Peer, _} ->
@@ -53,7 +56,7 @@ loop(Trap) ->
             loop(Trap)
     end.
 
-is_own({Module, _, _}) -> lists:member(Module, [global, global_group, net_adm, net_kernel, ordinary_poller]);
+is_own({Module, _, _}) -> lists:member(Module, [global, global_group, net_adm, net_kernel, ordinary_poller, ?MODULE]);
 is_own(undefined) -> false.
 
 %% Each file in the directory TRAPS lets one node end. global is suspended first, so that no mesh can form.

@@ -36,10 +36,11 @@ class Pod:
     status: str = ABSENT
     is_taken: bool = True
     visits: str = ""
+    basename: str = "app"
 
     @property
     def name(self) -> str:
-        return f"{'guest' if self.visits else 'app'}@{self.server.address}"
+        return f"{self.basename}@{self.server.address}"
 
 
 class Pods:
@@ -129,6 +130,14 @@ class Pods:
         self._life.network.set_connected(pod.server.name, False)
         await asyncio.sleep(seconds)
         self._life.network.set_connected(pod.server.name, True)
+        self._set_state(pod, UP)
+
+    async def drop_links(self, pod: Pod) -> None:
+        """Make the node close all its connections."""
+        self._set_state(pod, CUT)
+        with socket.socket(type=socket.SOCK_DGRAM) as sender:
+            sender.sendto(b"drop", (pod.server.address, _NODE_PORT))
+        await asyncio.sleep(1)
         self._set_state(pod, UP)
 
     def set_traps(self, members: list[Pod], new: Pod) -> None:

@@ -28,7 +28,7 @@ from tests.soak.ordinary.round_checks import Problem
 from tests.soak.ordinary.settings import Settings
 
 (_IN_CHAT,) = re.findall(r"is match\('(.*)'\)", (ROOT / "docs/examples/webhook/chat.yml").read_text())
-_CRASHES = ("crash", "crash-loop", "stays-down", "lost-host", "long-freeze", "freeze", "blip", "unlucky-join")
+_CRASHES = ("crash", "crash-loop", "stays-down", "lost-host", "long-freeze", "freeze", "blip", "flap", "unlucky-join")
 _NOTICED_WITHIN = 120.0
 """Seconds after a node's fault within which its event is stored, also by a loop that waits for its interval."""
 

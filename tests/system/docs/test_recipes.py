@@ -18,6 +18,8 @@ from tests.harness.erlang.clusters import lost_links
 from tests.harness.sources.ec2 import ec2
 from tests.harness.sources.postgres import postgres
 
+NO_DELAY = "    policy: {absent_for: 0}\n    driver_config:"
+
 
 @pytest.fixture
 def nodes() -> Iterator[list[Beam]]:
@@ -32,6 +34,7 @@ def test_ec2_recipe_converges_in_a_single_run_and_in_a_loop(
 ) -> None:
     with ec2() as cloud:
         recipe = Recipe(ansible, tmp_path, "ec2", nodes, SELFHEAL_CLUSTER_DISCOVER="false", **cloud.environment)
+        recipe.replace("    driver_config:", NO_DELAY)
         instances = [cloud.run(node.address, cluster="chat") for node in nodes[:3]]
         cloud.run(nodes[0].address.rpartition(".")[0] + ".200", cluster="web")
         recipe.converges(nodes[:3])
@@ -52,6 +55,7 @@ def test_postgresql_recipe_converges_and_prunes_nothing_if_the_query_fails(
 ) -> None:
     with postgres() as database:
         recipe = Recipe(ansible, tmp_path, "postgresql", nodes, **database.environment)
+        recipe.replace("    driver_config:", NO_DELAY)
         database.psql((recipe.directory / "chat.sql").read_text())
         for node in nodes[:3]:
             database.psql(f"INSERT INTO chat VALUES ('{node.address}')")

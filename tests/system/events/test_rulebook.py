@@ -40,7 +40,7 @@ def _healing(ansible: Ansible, api: KubeDouble, nodes: Sequence[Beam], alone: Be
     config = {"namespace": api.namespace, "node_basename": "app", "lookup": "pods", **api.auth}
     config["api_key"] = "{{ lookup('ansible.builtin.env', 'CHAT_API_KEY') }}"
     driver_config = {"cookie": "{{ lookup('ansible.builtin.env', 'CHAT_COOKIE') }}", "port": nodes[0].port}
-    policy = {"confirmation_interval": 0.1}
+    policy = {"confirmation_interval": 0.1, "absent_for": 0}
     chat = {"strategy": "kubernetes", "config": config, "driver_config": driver_config, "policy": policy}
     static = {"strategy": "static", "config": {"nodes": [alone.name]}}
     web = {**static, "driver_config": {**driver_config, "port": alone.port}}

@@ -22,7 +22,7 @@ from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.clock import within
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole, join, wait_whole, write_cookie
-from tests.harness.erlang.clusters import lost_links, with_warnings
+from tests.harness.erlang.clusters import AT_ONCE, lost_links, with_warnings
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.kubernetes.double import KubeDouble, kube_api
@@ -52,7 +52,7 @@ class Pods:
             "strategy": "kubernetes",
             "config": {**config, **self.api.auth},
             "driver_config": {"transport": "port_forward", "timeout": TIMEOUT, **driver_config},
-            "policy": {"confirmation_interval": 0.1},
+            "policy": {"confirmation_interval": 0.1, **AT_ONCE},
         }
 
     def converge(self, **driver_config: Any) -> dict[str, Any]:

@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole, join, running
-from tests.harness.erlang.clusters import run_once
+from tests.harness.erlang.clusters import AT_ONCE, run_once
 from tests.harness.erlang.rabbitmq import Rabbit
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.kubelet import on_loopback
@@ -70,7 +70,7 @@ class Pods:
             "config": {**selection, **config},
             "driver": driver,
             "driver_config": {"cookie": COOKIE, "port": self.nodes[0].port, "transport": transport, "timeout": 20},
-            "policy": {"confirmation_interval": 0.1, "absent_for": 0},
+            "policy": {"confirmation_interval": 0.1, **AT_ONCE},
         }
         return run_once(parse_topology(options))
 

@@ -58,7 +58,7 @@ def scenario(ansible: Ansible, tmp_path: Path) -> Iterator[Scenario]:
             "strategy": "kubernetes",
             "config": {"namespace": api.namespace, "node_basename": BASENAME, "selector": "app=chat", **api.auth},
             "driver_config": {"cookie": COOKIE, "port": nodes[0].port},
-            "policy": {"confirmation_interval": 0.1},
+            "policy": {"confirmation_interval": 0.1, "absent_for": 0},
             "duration": LONG,
             "interval": LONG,
             "watch": True,

@@ -14,7 +14,7 @@ from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.dns.faults import faulty_nameserver, rcode
 from tests.harness.dns.nameserver import nameserver
-from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole, join, write_cookie
+from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole, write_cookie
 from tests.harness.erlang.clusters import clear_link_events, lost_links
 from tests.harness.kubernetes.double import kube_api
 
@@ -125,10 +125,12 @@ def test_mesh_follows_pods_and_survives_losing_permission_to_list_them(ansible: 
             namespace=api.namespace,
             **auth,
         )
-        join([retired, *staying])
         members = [*staying, newcomer]
-        for number, node in enumerate(members):
+        for number, node in enumerate(nodes[:3]):
             api.add_pod(f"chat-{number}", node.address, labels={"app": "chat"})
+        cluster.assert_converges(to=nodes[:3])
+        api.remove_pod("chat-0")
+        api.add_pod("chat-3", newcomer.address, labels={"app": "chat"})
         api.add_pod("web-0", retired.address, labels={"app": "web"})
         cluster.assert_converges(to=members, pruned=[retired])
 

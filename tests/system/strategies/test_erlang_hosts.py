@@ -26,7 +26,7 @@ from tests.harness.clock import within
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.erlang import beam
 from tests.harness.erlang.beam import is_whole
-from tests.harness.erlang.clusters import clear_link_events, lost_links, run_once
+from tests.harness.erlang.clusters import AT_ONCE, clear_link_events, lost_links, run_once
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.processes import output_of
@@ -156,6 +156,7 @@ def test_mesh_follows_the_hosts_file_and_an_unreachable_host_causes_no_prune(tmp
     with network(3) as net, hosts(net) as nodes:
         addresses = [host.address for host in net.hosts]
         source = {"strategy": "erlang_hosts", "config": {"hosts_file": str(write(tmp_path, *addresses)), "timeout": 2}}
+        source["policy"] = AT_ONCE
         result = net.converge([], **source)
         assert (result["changed"], result["converged"], result["status"]) == (True, True, COMPLETE), result
         assert is_whole(nodes)

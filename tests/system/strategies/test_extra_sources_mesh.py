@@ -17,7 +17,7 @@ from tests.harness.ansible.inventories import evaluate, list_inventory, write
 from tests.harness.dns.faults import faulty_nameserver, rcode
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, wait_whole
-from tests.harness.erlang.clusters import lost_links, run_once
+from tests.harness.erlang.clusters import AT_ONCE, lost_links, run_once
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.waiting import wait_until
 
@@ -64,7 +64,7 @@ def options(zone, web, *extra):
         **dns(zone, WEB),
         "extra_sources": list(extra),
         "driver_config": {"cookie": COOKIE, "port": web[0].port},
-        "policy": {"absent_for": 0},
+        "policy": AT_ONCE,
     }
 
 

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole
-from tests.harness.erlang.clusters import lost_links
+from tests.harness.erlang.clusters import AT_ONCE, lost_links
 from tests.harness.messages import mentions
 from tests.harness.sources.gossip import Host, Lan, all_heartbeats, flood, heartbeats, lan, members
 
@@ -47,7 +47,7 @@ def converge(host: Host, nodes: Sequence[Beam], policy: dict[str, Any] | None = 
         {
             "config": {"listen": LISTEN, **config},
             "driver_config": {"cookie": COOKIE, "port": nodes[0].port},
-            "policy": {"scope": ["app@*"], "confirmation_interval": 0, **(policy or {})},
+            "policy": {"scope": ["app@*"], "confirmation_interval": 0, **AT_ONCE, **(policy or {})},
         },
     )
 

@@ -163,7 +163,7 @@ def test_mesh_follows_the_containers_and_survives_metadata_failures(ansible: Ans
             "strategy": "rancher",
             "config": {"node_basename": BASENAME, **metadata.config},
             "driver_config": {"cookie_file": str(write_cookie(tmp_path, COOKIE)), "port": nodes[0].port},
-            "policy": {"confirmation_interval": 0.1},
+            "policy": {"confirmation_interval": 0.1, "absent_for": 0},
         }
         file.write_text(
             json.dumps({"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": {"chat": topology}})

@@ -107,7 +107,7 @@ def test_computed_defaults_in_the_prose_are_those_of_the_code() -> None:
         "driver_config.port": [DEFAULT_PORT],
         "policy.absent_for": [
             f"{parse_policy({}, {}, keeps_table=True).absent_for / 60:g}m",
-            f"{parse_policy({}, {}, may_omit_live_members=True).absent_for_live / 60:g}m",
+            f"{parse_policy({}, {}, is_generated=True).absent_for_live / 60:g}m",
             f"{parse_policy({}, {}).absent_for_live:g}s",
         ],
     }

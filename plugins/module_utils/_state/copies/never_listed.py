@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the members that a schedule keeps because its copy of the project may be too old to list them."""
+"""Finds which members a list has known. A list speaks only for those, so its omission of another proves nothing.
+
+A generated list has known the nodes that it has had. A schedule's frozen copy has known those of all recent lists.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +23,19 @@ class NeverListedMembers:
         self._store = store
         self._topology = topology
         self._is_schedule = is_schedule
+
+    def find_once_listed(self, observation: Observation) -> frozenset[str]:
+        """Return the nodes that the source has listed. Another process that has taken over a name does not count."""
+        state, running = self._store.state, observation.incarnations
+        stored = {name: one.incarnation for group in (state.evictions, state.processes) for name, one in group.items()}
+        replaced = (name for name, one in stored.items() if one and running.get(name, one) != one)
+        return state.once_listed.union(stored).difference(replaced)
+
+    def forget_former_members(self, discovery: Discovery, observation: Observation) -> None:
+        """Forget the unlisted nodes that have left, because a guest may get the address and the name of one."""
+        gone = self._store.state.once_listed - observation.members
+        if gone and not discovery.names.isdisjoint(observation.peer_lists):
+            self._store.update(lambda state: setattr(state, "once_listed", state.once_listed - gone))
 
     def find(self, discovery: Discovery, observation: Observation) -> frozenset[str]:
         """Return the members that this schedule has seen running, and that no recent list had."""

@@ -71,6 +71,7 @@ class News(NamedTuple):
         A condition without an event is only kept from ending.
     ``checkup``: the symptoms at the end of a run. ``crashes``: the nodes whose loss in ``changes`` is a crash.
     ``compared``: the names in ``State.maintained`` whose restarts, if any, are among the changes.
+    ``relinked``: the members that had lost their links, and that the run has connected again. Each counts as a crash.
     """
 
     baseline: Optional[Roster] = None
@@ -80,6 +81,7 @@ class News(NamedTuple):
     checkup: Checkup = Checkup()
     crashes: Collection[str] = ()
     compared: frozenset[str] = frozenset()
+    relinked: frozenset[str] = frozenset()
 
 
 class EventLog:
@@ -283,7 +285,7 @@ class EventLog:
         own = [one for one in own if _announce_outcome(state, one, self._owner)]
         conditions = _announce_conditions(state, news) if state.backlog else []
         crashed = {one["node"] for one in changes if one["event"] in (LEFT, FAILED) and one["node"] in news.crashes}
-        state.troubles, troubles = self._advance_troubles(state, news.checkup, crashed)
+        state.troubles, troubles = self._advance_troubles(state, news.checkup, crashed | news.relinked)
         state.maintained -= news.compared
         events = sorted((*changes, *own, *conditions, *troubles), key=lambda one: str(one["time"]))
         yield from events

@@ -68,9 +68,11 @@ class AbsenceTracker:
         :param attempt: 0 for a round's first discovery, and higher for the repeated discoveries that confirm a removal.
         """
         self.caches.record_answers(discovery.answers)
+        self._policy = self._policy.with_delay_for(discovery)
         now = self._store.clock()
 
         def store_poll_and_listed_nodes(state: State) -> None:
+            state.once_listed = state.once_listed.union(state.nodes.keys() - state.unlisted.keys()) - discovery.names
             is_undisputed = self._replicas.record_list(state, discovery, now.wall)
             is_current = is_undisputed and self._copies.record_list(state, discovery, now.wall)
             self._record_start_of_run(state, now.seconds, attempt)

@@ -142,6 +142,10 @@ class State:
     """Maps member IDs to their names in the source."""
     never_listed: frozenset[str] = _stored(TEXT_SET, frozenset, merge=frozenset.union)
     """The IDs or names of the members that a schedule has seen running, and that no recent list had."""
+    once_listed: frozenset[str] = _stored(TEXT_SET, frozenset, merge=frozenset.union)
+    """The nodes that the source has listed and now omits, until a run finds that they are no members."""
+    aliases: dict[str, frozenset[str]] = _stored(map_of(TEXT_SET), dict, merge=_keep_both)
+    """Maps inventory hosts, and the names that ``policy.protect`` has matched, to the names or hosts of their nodes."""
     ran_on: dict[str, str] = _stored(map_of(TEXT), dict, merge=_keep_both)
     """Maps member IDs to the listed nodes on which the members ran."""
     processes: dict[str, MemberProcess] = _stored(map_of(formats.PROCESS), dict)

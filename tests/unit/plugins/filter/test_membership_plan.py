@@ -49,9 +49,11 @@ def test_one_dns_lookup_is_not_enough_to_prune_a_running_member(
     desired = {**listing("a@1", "a@2", "a@3"), "answers": [answer]}
     views = mesh("a@1", "a@2", "a@3", "a@4")
     options: dict[str, Any] = {"facts": REVERSIBLE, "node_basename": "a", "confirmed": True}
-    plan = membership_plan(desired, views, policy=policy, **options)
+    plan = membership_plan(desired, views, policy={"absent_for": 0}, **options)
+    assert (plan["prune"], [(line["node"], line["reason"]) for line in plan["keep"]]) == ([], [("a@4", "guest")])
+    plan = membership_plan(desired, views, policy={**policy, "prune_live": True}, **options)
     assert (plan["prune"], [(line["node"], line["reason"]) for line in plan["refused"]]) == ([], [("a@4", "not_yet")])
-    whole = membership_plan(desired, views, policy={"absent_for": 0}, **options)
+    whole = membership_plan(desired, views, policy={"absent_for": 0, "prune_live": True}, **options)
     assert {line["node"] for line in whole["prune"]} == {"a@4"}
     dead = membership_plan(desired, mesh("a@1", "a@2", "a@3"), down={"a@1": ["a@4"]}, **options)
     assert {line["node"] for line in dead["prune"]} == {"a@4"}

@@ -84,11 +84,8 @@ def test_discovery_strategies_declare_the_expected_capabilities() -> None:
         return {name for name in strategies.NAMES if getattr(strategies.get_declared_options(name), capability)}
 
     assert strategies_with("watchable") == strategies_with("uses_kubernetes_api") == {"kubernetes"}
-    assert (
-        strategies_with("has_ttl")
-        == strategies_with("may_omit_live_members")
-        == {"dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"}
-    )
+    assert strategies_with("has_ttl") == {"dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"}
+    assert strategies_with("may_be_written") == {"static", "inventory"}
     assert strategies_with("samples") == {"dns", "dns_srv"}
     assert set(strategies.NAMES) - strategies_with("authoritative") == {"gossip"}
     has_cross_check = strategies.get_declared_options("kubernetes").has_cross_check

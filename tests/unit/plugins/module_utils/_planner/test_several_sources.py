@@ -28,7 +28,8 @@ def pods(basename="app", **config):
 
 
 def topology(*sources, **policy):
-    return parse_topology({**sources[0], "extra_sources": list(sources[1:]), "policy": {"confirmations": 1, **policy}})
+    policy = {"confirmations": 1, "absent_for": 0, **policy}
+    return parse_topology({**sources[0], "extra_sources": list(sources[1:]), "policy": policy})
 
 
 def union(*found):
@@ -99,10 +100,9 @@ def test_dead_member_needs_a_majority_in_its_own_source(down, fate):
 
 
 def test_delay_and_cross_check_of_any_source_apply():
-    plain = topology(pods(), pods())
-    strict = topology(
-        pods(), {"strategy": "dns", "config": {"query": "a.test", "node_basename": "a"}}, pods(lookup="endpoints")
-    )
+    written = {"strategy": "static", "config": {"nodes": []}}
+    plain = topology(written, written, absent_for=None)
+    strict = topology(written, pods(), pods(lookup="endpoints"), absent_for=None)
     assert (plain.policy.absent_for_live, has_cross_check(plain.source)) == (0, False)
     assert (strict.policy.absent_for_live, has_cross_check(strict.source)) == (300, True)
 

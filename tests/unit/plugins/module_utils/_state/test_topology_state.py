@@ -269,7 +269,7 @@ class CrossCheckedRuns(Runs):
 
 
 def test_running_pod_missing_from_the_endpoints_cannot_be_pruned_by_other_topologies(tmp_path: Path) -> None:
-    unlimited = {"max_prune": "100%"}
+    unlimited = {"max_prune": "100%", "absent_for": 0}
     one = Runs(tmp_path, Cluster(FIVE), policy=unlimited)
     config = {"namespace": "b", "service_name": "web", "node_basename": "app", "lookup": "endpoint_slices"}
     options = {"topology": "web", "strategy": "kubernetes", "config": config, "policy": unlimited}
@@ -311,7 +311,8 @@ def test_refusal_after_an_edit_says_when_the_wait_ends_and_how_to_end_it(tmp_pat
     before.inspect(FIVE)
     ends = format_utc(before.clock.now.wall + wait)
     before.clock.advance(60)
-    after = Runs(tmp_path / "my state", before.cluster, before.clock, policy={"max_prune": "100%"}, **edit)
+    policy = {"max_prune": "100%", "absent_for": 0}
+    after = Runs(tmp_path / "my state", before.cluster, before.clock, policy=policy, **edit)
     (refusal,) = after.converge(names(*listed))["refusal_causes"]
     assert refusal["reason"] == "claimed"
     assert cause in refusal["detail"]

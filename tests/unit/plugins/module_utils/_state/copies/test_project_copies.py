@@ -34,7 +34,7 @@ class Copies(Runs):
     """Runs of several copies against a mesh, in which the nodes 1 to 6 run."""
 
     def __init__(self, place: Path, **options) -> None:
-        policy = {"max_prune": "100%", **options.pop("policy", {})}
+        policy = {"max_prune": "100%", "absent_for": 0, **options.pop("policy", {})}
         super().__init__(place, Cluster(OLD, *(names(one) for one in (4, 5, 6))), policy=policy, **options)
         self._copy, self._makes_current = "", False
 
@@ -383,7 +383,7 @@ def test_warning_promises_no_removal_only_if_the_schedule_is_behind(copies):
     ("copy", "listed", "options"),
     [
         pytest.param("laptop", OLD, {}, id="a run by hand"),
-        pytest.param(SCHEDULE, generated(OLD), {}, id="a generated list"),
+        pytest.param(SCHEDULE, generated(OLD), {"policy": {"prune_live": True}}, id="a generated list"),
         pytest.param(SCHEDULE, OLD, {"remove": [name(4)]}, id="named"),
         pytest.param(SCHEDULE, OLD, {"policy": {"prune_unauthoritative": True}}, id="allowed by the policy"),
     ],
@@ -397,7 +397,8 @@ def test_member_that_no_list_had_is_removed(tmp_path, copy, listed, options):
 @pytest.mark.parametrize(("basename", "is_kept"), [("app", True), ("other", False)])
 def test_live_source_beside_a_written_list_makes_no_removal_easier(tmp_path, basename, is_kept):
     written = {"strategy": "static", "config": {"nodes": [], "node_basename": basename}}
-    runs = Copies(tmp_path, strategy="command", config={"argv": ["true"]}, extra_sources=[written])
+    sources = {"strategy": "command", "config": {"argv": ["true"]}, "extra_sources": [written]}
+    runs = Copies(tmp_path, **sources, policy={"prune_live": True})
     joins_by_itself(runs, 4)
     listings = SourceListing("live", OLD, is_generated=True), SourceListing("written", frozenset(), basename)
     result = runs(SCHEDULE).converge(generated(OLD).derive(listings=listings))

@@ -1,0 +1,136 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A generated list speaks only for the running nodes that it has had, and only after a delay."""
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import parse_policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import MNESIA
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import EmbeddedDatabaseReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Eviction, MemberProcess
+
+from tests.harness.planner import plan
+from tests.harness.simulation.cluster import Cluster
+from tests.harness.simulation.runs import Runs, pruned, refusals
+
+from .plans import IRREVERSIBLE, PAIRWISE, discovered, mesh, name, names, seen_down
+
+THREE, FOUR = names(1, 2, 3), names(1, 2, 3, 4)
+NO_DELAY = {"absent_for": 0}
+
+
+def generated(listed):
+    return Discovery.complete([Node(one) for one in listed]).derive(is_generated=True)
+
+
+def fates(discovery, observation, rules=PAIRWISE, known=(), **options):
+    policy = parse_policy({"scope": ["app@*"], "confirmations": 1, **NO_DELAY, **options}, {})
+    actions = plan(discovery, observation, policy, rules, absence=AbsenceEvidence(once_listed=names(*known))).actions
+    return {one.node: one.reason for one in actions if one.node not in discovery.names}
+
+
+def guests(result):
+    return [node for one in result["findings"] if one["code"] == "guests" for node in one["nodes"]]
+
+
+@pytest.mark.parametrize(
+    ("discovery", "options", "fate"),
+    [
+        (generated(THREE), {}, "guest"),
+        (generated(THREE), {"prune_live": False}, "guest"),
+        (generated(THREE), {"prune_live": True}, "not_desired"),
+        (generated(THREE), {"known": [4]}, "not_desired"),
+        (generated(THREE), {"rules": replace(PAIRWISE, comes_back=True)}, "not_desired"),
+        (discovered(1, 2, 3), {}, "not_desired"),
+    ],
+)
+def test_running_node_of_a_mesh_that_a_generated_list_never_had_is_a_guest(discovery, options, fate):
+    assert fates(discovery, mesh((1, 2, 3, 4)), **options) == {name(4): fate}
+
+
+@pytest.mark.parametrize(
+    ("observer", "members", "is_ignored", "fate"),
+    [
+        (1, names(1, 4), True, "other_membership"),
+        (4, None, False, "other_membership"),
+        (1, names(1, 2), False, "guest"),
+        (1, None, False, "guest"),
+        (4, names(4), True, "guest"),
+    ],
+)
+def test_member_of_an_embedded_database_is_no_guest(observer, members, is_ignored, fate):
+    views = dict(mesh((1, 2, 3, 4)).views)
+    report = EmbeddedDatabaseReport(MNESIA, members=members, is_ignored=is_ignored)
+    views[name(observer)] = replace(views[name(observer)], table=report)
+    assert fates(generated(THREE), Observation(views)) == {name(4): fate}
+
+
+def test_dead_node_is_no_guest():
+    assert fates(generated(THREE), seen_down(mesh((1, 2, 3, 4)), 4), IRREVERSIBLE) == {name(4): "not_desired"}
+
+
+@pytest.mark.parametrize(("basename", "fate"), [("app", "guest"), ("other", "not_desired")])
+def test_node_is_a_guest_only_if_a_generated_source_could_list_it(basename, fate):
+    listings = SourceListing("written", THREE), SourceListing("live", frozenset(["b@h"]), basename, is_generated=True)
+    assert fates(generated(THREE).derive(listings=listings), mesh((1, 2, 3, 4))) == {name(4): fate}
+
+
+def test_guests_neither_raise_nor_use_up_the_limits():
+    crowd = mesh(range(1, 10))
+    assert fates(generated(THREE), crowd, known=[4])[name(4)] == "not_desired"
+    assert fates(generated(THREE), crowd, known=[4, 5])[name(4)] == "max_prune"
+    assert fates(generated(THREE), crowd, known=[4], min_nodes=4)[name(4)] == "min_nodes"
+
+
+def test_guest_is_reported_and_goes_only_by_name(tmp_path):
+    runs = Runs(tmp_path, Cluster(names(1, 2, 3, 4, 5)))
+    for _run in range(6):
+        result = runs.converge(generated(THREE))
+        assert (result["verdict"], guests(result), result["changed"]) == ("whole", [name(4), name(5)], False)
+        runs.clock.advance(600)
+    result = Runs(tmp_path, runs.cluster, runs.clock, remove=[name(4)]).converge(generated(THREE))
+    assert (pruned(result), guests(result)) == ([name(4)], [name(5)])
+
+
+@pytest.mark.parametrize("between", [[], [Discovery.partial([Node(name(1))], ["a page is missing"])]])
+def test_member_that_any_run_saw_listed_goes_after_five_minutes(tmp_path, between):
+    runs = Runs(tmp_path, Cluster(FOUR))
+    for discovery in (generated(FOUR), *between):
+        runs.inspect(discovery)
+    for _run in range(3):
+        assert refusals(runs.converge(generated(THREE))) == {name(4): "not_yet"}
+        runs.clock.advance(100)
+    assert pruned(runs.converge(generated(THREE))) == [name(4)]
+
+
+def test_node_that_takes_the_name_of_a_stopped_member_is_a_guest(tmp_path):
+    runs = Runs(tmp_path, Cluster(FOUR))
+    runs.converge(generated(FOUR))
+    runs.cluster.isolate(name(4))
+    runs.converge(generated(THREE))
+    runs.cluster.complete(FOUR)
+    assert guests(runs.converge(generated(THREE))) == [name(4)]
+
+
+def test_run_that_reaches_no_listed_node_forgets_no_member(tmp_path):
+    runs = Runs(tmp_path, Cluster(FOUR), policy=NO_DELAY)
+    runs.inspect(generated(FOUR))
+    runs.inspect(generated([]))
+    assert pruned(runs.converge(generated(THREE))) == [name(4)]
+
+
+@pytest.mark.parametrize("field", ["processes", "evictions"])
+@pytest.mark.parametrize(
+    ("stored", "running", "is_known"), [("7", "7", True), ("7", "8", False), ("", "8", True), ("7", None, True)]
+)
+def test_state_of_an_older_release_knows_the_processes_that_it_has_stored(tmp_path, field, stored, running, is_known):
+    state = Runs(tmp_path, Cluster(FOUR)).open_state()
+    record = MemberProcess(stored, None, None) if field == "processes" else Eviction(stored, 0.0, False)
+    setattr(state.store.state, field, {name(4): record})
+    observation = replace(mesh((1, 2, 3, 4)), incarnations={name(4): running} if running else {})
+    assert (name(4) in state.never_listed.find_once_listed(observation)) is is_known
