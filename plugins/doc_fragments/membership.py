@@ -252,7 +252,7 @@ policy.absent_for:
   - The time adds up across all runs that share the state directory (O(memory)), including read-only runs. Without a
     state directory it counts within one run only, so a value above a few seconds requires a loop (C(duration)).
   - If it is not set, it is V(10m) for a cluster with a member table, V(5m) for the live members of any other cluster
-    unless a person writes its list (C(static) or an inventory file), and otherwise V(0s).
+    with a generated list (not C(static) or an inventory file), and otherwise V(0s).
   - V(0) declares that every answer of the source lists all nodes.
 policy.allow_empty:
   - Whether a complete discovery that lists no nodes may prune the members that are known from an earlier round.
@@ -302,15 +302,13 @@ policy.on_unreachable:
     the task after all other work is done.
 policy.protect:
   - Patterns for the names of members that are never pruned, such as V(chat@10.0.0.*). Case and a trailing dot are
-    ignored. A pattern without C(@) also matches the host part of a name, or the member's inventory host.
-  - A bare name that matches no known node or host keeps every running member.
-  - A pattern that cannot match any valid name is an error.
+    ignored. A pattern without C(@) also matches the host part of a name, or an inventory host. An unknown bare name
+    keeps all running members. A pattern that cannot match any valid name is an error.
 policy.prune: Whether to prune members that the source does not list. With V(false), runs only connect nodes.
 policy.prune_live:
   - Whether live members may be pruned. If false, only members that the cluster reports as unreachable are pruned.
-  - If it is not set, live members may be pruned only if the driver can undo a disconnect. A live node of a mesh that a
-    generated list has never had is a guest, and is pruned only with V(true).
-  - An Erlang node with Horde is pruned only if you set this option or O(policy.fence) to V(true).
+  - If it is not set, live members may be pruned only if the driver can undo a disconnect.
+  - A guest, which a generated list has never had, needs V(true). So does a node with Horde, unless it is fenced.
 policy.prune_unauthoritative:
   - Whether to prune even if the strategy may miss running nodes. This applies to V(gossip).
   - It also lets a schedule whose node list is written in its copy of the project remove a member that it has seen
