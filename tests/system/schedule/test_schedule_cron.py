@@ -179,6 +179,8 @@ def test_cron_job_is_created_and_removed_without_leftovers(schedule: Scheduler) 
     assert {path: what.split()[:2] for path, what in there.items() if path not in before} == {
         "/etc/cron.d/selfheal": ["f644", "root"],
         "/etc/selfheal": ["d755"],
+        "/etc/selfheal-selfheal.json": ["f644", "root"],
+        "/etc/selfheal-selfheal.pauses": ["d755"],
         CONFIG_DIR: ["d711"],
         f"{CONFIG_DIR}/.sources": ["f600", "root"],
         f"{CONFIG_DIR}/CHAT_COOKIE.secret": ["f600", "nobody"],

@@ -59,6 +59,8 @@ def test_systemd_schedule_switches_from_timer_to_loop_and_is_removed_completely(
     there = written(schedule)
     assert sorted(set(there) - set(before)) == [
         "/etc/selfheal",
+        "/etc/selfheal-selfheal.json",
+        "/etc/selfheal-selfheal.pauses",
         CONFIG_DIR,
         f"{CONFIG_DIR}/.sources",
         f"{CONFIG_DIR}/CHAT_COOKIE.secret",

@@ -40,8 +40,9 @@ class PauseChange:
         self._seen = switch.describe_cluster(self._find_nodes() if pause or others or store.state.pause else {})
         if store.state.pause and store.state.pause.until > now.wall:
             self._check_owner(store.state.pause, store.state.paused_cluster)
-        same = [one for one in others if is_same_cluster(self._seen, one.state)]
-        self._replaced = [one for one in same if self._may_replace(one.state)]
+        own = {str(schedules.notice_path(name, backend.location)) for name in schedules.list_schedules()}
+        same = [one for one in others if one.location in own or is_same_cluster(self._seen, one.state)]
+        self._replaced = [one for one in same if one.location in own or self._may_replace(one.state)]
         self.remaining = max((switch.name_pause(one) for one in same if one not in self._replaced), default=None)
         for one in self._replaced:
             if not (one.group and one.group.is_remote):

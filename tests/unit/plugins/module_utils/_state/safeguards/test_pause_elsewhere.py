@@ -224,6 +224,15 @@ def test_schedule_on_this_host_sees_the_pause_and_its_end(tmp_path, monkeypatch,
     assert not list((tmp_path / "etc-nightly.pauses").iterdir())
 
 
+def test_other_clone_with_a_wholly_new_list_ends_the_pause_for_the_schedule_too(tmp_path):
+    install(tmp_path)
+    for clone in ("ann", "bob"):
+        (tmp_path / clone / "ops/.git").mkdir(parents=True)
+    File(tmp_path / "ann/ops/app.cluster.yml").pause()
+    File(tmp_path / "bob/ops/app.cluster.yml", OTHERS).pause(0)
+    assert not list((tmp_path / "etc-nightly.pauses").iterdir())
+
+
 @pytest.mark.parametrize("is_installed_from_it", [True, False])
 def test_other_nodes_share_the_state_of_a_schedule_only_in_its_own_file(tmp_path, monkeypatch, is_installed_from_it):
     file = File(tmp_path / "app.cluster.yml", OTHERS)
