@@ -94,13 +94,19 @@
   reason: The condition only saves an update that would change nothing.
 - file: _state/safeguards/aliases.py
   function: record_aliases
-  original:
-    - 'if backend and unplaced and observation.responding_or_linked_nodes - discovery.names:'
-    - 'if found or aliases != store.state.aliases:'
-  mutated:
-    - 'if backend and True and observation.responding_or_linked_nodes - discovery.names:'
-    - 'if True:'
-  reason: These conditions only save a search for no pattern, and an update that would change nothing.
+  original: 'if backend and unplaced and observation.responding_or_linked_nodes - discovery.names:'
+  mutated: 'if backend and True and observation.responding_or_linked_nodes - discovery.names:'
+  reason: The condition only saves a search for no pattern.
+- file: _state/safeguards/aliases.py
+  function: record_aliases
+  original: 'if found or aliases != store.state.aliases:'
+  mutated: 'if True:'
+  reason: The condition only saves an update that would change nothing.
+- file: _state/safeguards/aliases.py
+  function: _read_hosts_of_others
+  original: other = decode_state(stored.content or b"", store.clock())
+  mutated: other = decode_state(stored.content or False, store.clock())
+  reason: Both values are a damaged state, which is skipped.
 - file: _state/safeguards/aliases.py
   function: _read_hosts_of_others
   original: 'for stored in backend.list_states(True):'

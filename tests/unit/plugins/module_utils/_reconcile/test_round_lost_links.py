@@ -4,6 +4,7 @@
 """A member that keeps losing its links is trouble, although each run repairs it."""
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs
@@ -30,6 +31,15 @@ def test_repeated_repairs_of_one_member_are_trouble_once(tmp_path, gap, is_troub
     assert [f"{name(1)} has stopped or lost its links 6 times" in text for _event, text in found] == [True] * is_trouble
     runs.clock.advance(601)
     assert [event for event, _text in troubles(runs.converge(FOUR))] == ["trouble_ended"] * is_trouble
+
+
+def test_run_that_reaches_no_node_counts_no_loss_of_links(tmp_path):
+    runs = Runs(tmp_path, Cluster(FOUR))
+    runs.converge(FOUR)
+    runs.cluster.unreachable.update(FOUR)
+    with pytest.raises(RoundAborted):
+        runs.converge(FOUR)
+    assert runs.open_state().store.state.troubles.crashes == {}
 
 
 def test_first_join_is_no_loss_of_links(tmp_path):
