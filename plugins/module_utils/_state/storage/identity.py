@@ -34,11 +34,11 @@ def hash_topology_on_any_controller(topology: Topology) -> str:
 
 def hash_sources(topology: Topology) -> str:
     """Return a digest of where the topology's nodes come from, whatever its name, driver and scope."""
-    identity = [
-        [one.strategy, [one.config.get(name) for name in (*options.source, "kubeconfig")]]
-        + [os.environ.get("KUBECONFIG")] * options.uses_kubernetes_api
-        for one, options in zip(topology.source.parts, get_capabilities(topology.source))
-    ]
+    identity: list[Any] = []
+    for one, options in zip(topology.source.parts, get_capabilities(topology.source)):
+        identity += [one.strategy, *map(one.config.get, options.source)]
+        if options.uses_kubernetes_api:
+            identity.append(one.config.get("kubeconfig") or os.environ.get("KUBECONFIG"))
     return hashlib.sha256(json.dumps(identity).encode()).hexdigest()[:16]
 
 
