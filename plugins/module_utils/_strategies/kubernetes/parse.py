@@ -72,7 +72,7 @@ class NodeNamingRules:
         value = labels.get(self.label)
         if is_basename(value):
             return replace(self, basename=value)
-        value = value[:63] if is_too_long(value) else value
+        value = str(value)[:63] if is_too_long(value) else value
         what = f"is {value!r}, which is not valid before the @ of a node name" if value else "is missing"
         return replace(self, label_problem=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
 
