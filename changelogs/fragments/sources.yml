@@ -10,6 +10,7 @@ breaking_changes:
   - The driver ``erlang`` connects the unready pods of a Service that has ``publishNotReadyAddresses``. To prevent
     that, set ``config.include_not_ready`` to ``false``.
 bugfixes:
+  - An SRV answer that Consul has cut without the truncation flag is repeated over TCP. Its size was measured wrongly.
   - Names in ``.hosts.erlang`` that do not resolve block only removals, and are reported in one line.
   - A Kubernetes Service without ports fails a discovery of SRV records, with the cause. It looked empty before.
   - A DNS answer with 100 or more records no longer causes a warning about BIND.

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import io
 import struct
 from collections.abc import Mapping
 
@@ -388,7 +389,7 @@ def test_service_with_one_address_is_discovered_even_if_the_ptr_check_fails(faul
 
 @pytest.mark.parametrize(
     ("in_udp", "has_tcp", "expected"),
-    [(53, False, (COMPLETE, 53)), (54, True, (COMPLETE, 90)), (54, False, (PARTIAL, 54))],
+    [(53, False, (COMPLETE, 53)), (54, True, (COMPLETE, 90)), (54, False, (PARTIAL, 54)), (80, True, (COMPLETE, 90))],
 )
 def test_nearly_full_udp_answer_is_not_taken_for_the_whole_list(in_udp, has_tcp, expected) -> None:
     """Consul cuts such an answer without the truncation flag. With 54 records, this one has over 900 bytes."""
@@ -398,3 +399,20 @@ def test_nearly_full_udp_answer_is_not_taken_for_the_whole_list(in_udp, has_tcp,
         found = read({**server.config, "types": ["A"]})
     assert (found.status, len(found.nodes)) == expected
     assert all(mentions(reason, "nearly full", "open TCP port") for reason in found.reasons)
+
+
+def test_cut_answer_is_measured_as_it_was_sent() -> None:
+    """Without name compression, these 30 records have over 900 bytes. With it, they would have about 500."""
+    addresses = [f"127.0.8.{number}" for number in range(1, 91)]
+
+    def uncompressed(query, transport):
+        response = faults.records({"A": addresses[:30]})(query, transport)
+        response.use_edns(False)
+        (records,), response.answer, body = response.answer, [], io.BytesIO()
+        records.to_wire(body)
+        head = response.to_wire()
+        return head[:6] + len(records).to_bytes(2, "big") + head[8:] + body.getvalue()
+
+    with faulty_nameserver(faults.by_transport(udp=uncompressed, tcp=faults.records({"A": addresses}))) as server:
+        found = read({**server.config, "types": ["A"]})
+    assert (found.status, len(found.nodes)) == (COMPLETE, 90)

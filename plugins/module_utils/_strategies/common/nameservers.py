@@ -33,6 +33,8 @@ _UDP_PAYLOAD = 1232
 """The largest UDP payload that is not fragmented on any common network path (DNS flag day 2020)."""
 _NEARLY_FULL = 900
 """Consul drops the records that do not fit into a UDP answer, and may not set the truncation flag."""
+_DATAGRAM_SIZE = "datagram_size"
+"""Our attribute of a UDP response. Encoding the response again would give another size, since compression differs."""
 _EDNS_REFUSALS = ("FORMERR", "SERVFAIL", "NOTIMP", "REFUSED", "BADVERS")
 """The rcodes with which servers and middleboxes reject EDNS. Others drop the query or send an invalid response."""
 _UNRELATED_RESPONSE = "the DNS response does not match the query"
@@ -168,7 +170,7 @@ def query_nameserver(server: Nameserver, name: Name, rdtype: str, deadline: floa
 
 def is_nearly_full(response: Message) -> bool:
     """Return True if a response is so near to the limit of UDP that records may be missing."""
-    return _NEARLY_FULL <= len(response.to_wire(max_size=_MAX_BYTES - 1)) <= _UDP_PAYLOAD
+    return bool(getattr(response, _DATAGRAM_SIZE, 0) >= _NEARLY_FULL)
 
 
 def _query_with_edns_fallback(
@@ -227,6 +229,9 @@ def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: 
     import dns.message
     import dns.query
 
+    sock.settimeout(timeout)
+    size = len(sock.recv(_MAX_BYTES, socket.MSG_PEEK))
+    sock.setblocking(False)
     with _translate_dns_errors():
         try:
             response = dns.query.receive_udp(
@@ -234,6 +239,7 @@ def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: 
             )[0]
         except dns.message.Truncated as error:  # it may end in the middle of a record
             response = error.kwargs["message"]
+    setattr(response, _DATAGRAM_SIZE, size)
     # Some servers truncate a response to its header. Only the ID can be checked then, but its content is never used.
     is_cut_to_header = response.flags & dns.flags.QR and response.flags & dns.flags.TC and not response.question
     for query in queries:
