@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the options that would have no effect beside a topology's other options. Such an option is an error.
 
-A value that equals the default asks for nothing, and is accepted. So is a limit on a feature that the policy turns off,
-because one run may turn it on. No rule depends on which nodes are listed, so scaling never makes a topology invalid.
+A value that equals the default asks for nothing, and is accepted. So is a setting of a feature that an explicit switch
+turns off, such as ``prune`` or ``validate_certs``. No rule depends on the listed nodes, so scaling causes no error.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ def refuse_unused(found: Iterable[Unused]) -> None:
 
 def find_unused_in_source(source: Source, has_other_sources: bool) -> Iterator[Unused]:
     """Yield the unused options in the ``config`` of one source."""
-    config, causes = source.config, {}
+    config, causes = source.config, {"multicast_ttl": "because the strategy sends no heartbeats. Remove it"}
     if not has_other_sources:
         causes["allow_empty"] = "without extra_sources. With one source, set policy.allow_empty instead"
     if "node_basename" in config and not is_basename_pattern(config["node_basename"]):
@@ -54,13 +54,9 @@ def find_unused_in_source(source: Source, has_other_sources: bool) -> Iterator[U
     servers = [try_parse_endpoint(one) for one in config.get("nameservers") or ()]
     if servers and all(one and one.port for one in servers):
         causes["port"] = "because each of config.nameservers has a port. Remove it"
-    if source.strategy == "gossip":
-        causes["multicast_ttl"] = "because the strategy sends no heartbeats. Remove it"
     if source.strategy == "kubernetes":
         if not names_contain(config, "cluster_domain"):
             causes["cluster_domain"] = "because the node names do not contain it. Remove it, or set config.mode"
-        if config["validate_certs"] is False:
-            causes["ca_cert"] = "with config.validate_certs: false. Remove one of them"
         if config["host"] and config["api_key"]:
             for key in ("kubeconfig", "context"):
                 causes[key] = "with config.host and config.api_key. Remove it, or remove those"

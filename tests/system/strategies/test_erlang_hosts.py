@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
@@ -26,7 +26,7 @@ from tests.harness.clock import within
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.erlang import beam
 from tests.harness.erlang.beam import is_whole
-from tests.harness.erlang.clusters import AT_ONCE, clear_link_events, lost_links, run_once
+from tests.harness.erlang.clusters import AT_ONCE, clear_link_events, lost_links
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.processes import output_of
@@ -182,25 +182,18 @@ def test_mesh_follows_the_hosts_file_and_an_unreachable_host_causes_no_prune(tmp
 
 
 @pytest.mark.long
-@pytest.mark.isolated
 def test_spare_names_block_only_removals_and_take_one_line(tmp_path: Path) -> None:
-    first, (second, without_epmd) = "127.0.0.1", loopback_addresses(2)  # epmd always listens on the first
-    with beam.epmd(second) as port, ExitStack() as stack:
-        nodes = [stack.enter_context(beam.beam(f"app@{at}", at, port=None, epmd_port=port)) for at in (first, second)]
+    with network(3) as net, hosts(net) as nodes:  # the controller's namespace has no nameserver
+        addresses = [host.address for host in net.hosts]
 
         def run(*names: str) -> dict[str, Any]:
             file = write(tmp_path, *names, "spare1.invalid", "spare2.invalid")
-            options = {
-                "strategy": "erlang_hosts",
-                "config": {"hosts_file": str(file), "epmd_port": port},
-                "driver_config": {"cookie": beam.COOKIE, "epmd_port": port},
-                "policy": {"scope": ["app@*"], "absent_for": 0, "prune_live": True, "max_prune": "100%"},
-            }
-            return run_once(parse_topology(options))
+            return net.converge([], strategy="erlang_hosts", config={"hosts_file": str(file), "timeout": 2})
 
-        result = run(first, second)
+        result = run(*addresses)
         assert (result["verdict"], result["converged"], is_whole(nodes)) == ("whole", True, True), result
-        (line,) = result["warnings"]
+        (line,) = result["reasons"]
         assert line.endswith("names that do not resolve: spare1.invalid, spare2.invalid")
-        assert run(first, second, without_epmd)["verdict"] == "not_whole"
-        assert ([one["reason"] for one in run(first)["refused"]], is_whole(nodes)) == (["partial"], True)
+        assert run(*addresses, "10.64.255.1")["verdict"] == "not_whole"  # the router, which has no epmd
+        result = run(*addresses[:2])
+        assert (result["status"], result["pruned"], is_whole(nodes)) == (PARTIAL, [], True), result

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import static, write
@@ -50,8 +51,8 @@ def test_etcd_members_on_one_host_are_added_promoted_and_pruned() -> None:
         for wrong in (f"{host}:22397", third.peer_url):
             result = run(first.url, second.url, wrong, check=True)
             assert (result["pruned"], refusals(result)[third.name]) in (([], "other_name"), ([], "unidentified"))
-        result = run(third.url, driver_config={"client_port": first.port}, check=True)
-        assert refusals(result)[third.name] == "unidentified"
+        with pytest.raises(OptionError, match="would override the port"):
+            run(third.url, driver_config={"client_port": first.port}, check=True)
         assert not run(first.url, second.url, policy={**LIVE, "protect": [f"{third.url}/"]})["pruned"]
 
         newcomer = members.newcomer()

@@ -9,6 +9,7 @@ import re
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.unused_options import find_unused_for_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 APP = {"node_basename": "app"}
@@ -56,10 +57,10 @@ MIXED = {"config": PATTERN, "extra_sources": [{"strategy": "dns", "config": SOUR
         source("dns", "epmd_port", 1, {}, PATTERN),
         source("dns", "port", 1, {"nameservers": ["127.0.0.1:2"]}, {"nameservers": ["127.0.0.1:2", "127.0.0.2"]}),
         source("dns", "port", 1, {"nameservers": ["127.0.0.1:2"]}, {}),
+        source("dns", "port", 1, {"nameservers": ["127.0.0.1:2"]}, {"nameservers": ["not an address"]}),
+        ("dns", "config.allow_empty", {"config": {"allow_empty": True}}, {**MIXED, "config": {"allow_empty": True}}),
         source("gossip", "multicast_ttl", 2, {}, {"multicast_ttl": 1}),
         source("kubernetes", "cluster_domain", "a.test", {}, {"mode": "dns"}),
-        source("kubernetes", "ca_cert", "ca.pem", {"validate_certs": False}, {"validate_certs": True}),
-        source("kubernetes", "ca_cert", "ca.pem", {"validate_certs": False}, {}),
         source("kubernetes", "context", "prod", LOGIN, {"host": LOGIN["host"]}),
         source("kubernetes", "kubeconfig", "file", LOGIN, {"api_key": "token"}),
         port("kubernetes", "port_name", "erlang", "port"),
@@ -111,3 +112,8 @@ def test_one_error_names_all_unused_keys_and_a_pause_needs_none_removed():
     with pytest.raises(OptionError, match=r"^policy.drain: .*; policy.min_tolerance: has no effect with driver 'erl"):
         parse("dns", written)
     assert parse("dns", written, uses_driver=False).driver == "erlang"
+
+
+@pytest.mark.parametrize("options", [{"driver": "typo", "policy": {"drain": True}}, {"strategy": "gossip"}])
+def test_options_that_are_not_validated_yet_may_be_wrong_or_missing(options):
+    assert list(find_unused_for_driver(options)) == []
