@@ -121,7 +121,9 @@ def test_erlang_node_that_is_listed_with_its_port_is_reached_and_kept() -> None:
         wrong = f"{nodes[2].name}:{free_port(nodes[2].address)}"
         result = run_once(topology([*listed[:2], wrong], None, driver_config=config))
         assert (list(result["unreachable_nodes"]), result["pruned"]) == ([nodes[2].name], [])
-        assert run_once(topology([*listed[:2], wrong], nodes[0].port))["verdict"] == "whole"
+        assert run_once(topology(listed, nodes[0].port))["verdict"] == "whole"
+        with pytest.raises(OptionError, match="would override the port"):
+            topology([*listed[:2], wrong], nodes[0].port)
         result = run_once(topology(listed[:2], None, {"protect": [listed[2]]}, driver_config=config))
         assert (result["unreachable_nodes"], result["pruned"]) == ({}, [])
         assert nodes[2].peers() == {node.name for node in nodes[:2]}
