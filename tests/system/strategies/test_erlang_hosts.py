@@ -188,7 +188,8 @@ def test_spare_names_block_only_removals_and_take_one_line(tmp_path: Path) -> No
 
         def run(*names: str) -> dict[str, Any]:
             file = write(tmp_path, *names, "spare1.invalid", "spare2.invalid")
-            return net.converge([], strategy="erlang_hosts", config={"hosts_file": str(file), "timeout": 2})
+            config = {"hosts_file": str(file), "timeout": 2}
+            return net.converge([], strategy="erlang_hosts", config=config, policy=AT_ONCE)
 
         result = run(*addresses)
         assert (result["verdict"], result["converged"], is_whole(nodes)) == ("whole", True, True), result
