@@ -111,6 +111,7 @@ class MaintenanceRun:
                     outcome.findings.append(Finding(cause, Code.STOP_RISK))
                 await Beginning(session).run(poll, members)
             else:
+                state.pause.read_other_states(poll.discovery, poll.observation)
                 has_begun = all(name in poll.records or name in request.run_ids for name in members.target_names)
                 reconnector = Reconnector(self._topology.policy, driver, state, ignores_pause=has_begun)
                 await end_maintenance(session, reconnector, poll, members)

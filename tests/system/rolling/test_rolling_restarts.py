@@ -124,6 +124,8 @@ def test_erlang_nodes_restart_late_and_are_connected_again_during_a_pause(ansibl
         outsider.restart()
         for node in nodes:
             node.wait_ready()
+        gate = static_mesh(nodes, topology="other", node=outsider.name, state="absent", wait_timeout=1)
+        assert "no changes are made until" in ansible.task(MAINTENANCE, **gate).text, "it was not in maintenance"
         run = ansible.playbook("selfheal.cluster.converge", "-i", "app.cluster.yml")
         assert (is_whole(members), outsider.peers(), "paused" in run.text) == (True, set(), True)
 
