@@ -186,10 +186,9 @@ def test_spare_names_block_only_removals_and_take_one_line(tmp_path: Path) -> No
     with network(3) as net, hosts(net) as nodes:  # the controller's namespace has no nameserver
         addresses = [host.address for host in net.hosts]
 
-        def run(*names: str) -> dict[str, Any]:
-            file = write(tmp_path, *names, "spare1.invalid", "spare2.invalid")
-            config = {"hosts_file": str(file), "timeout": 2}
-            return net.converge([], strategy="erlang_hosts", config=config, policy=AT_ONCE)
+        def run(*names: str, spares: tuple[str, ...] = ("spare1.invalid", "spare2.invalid")) -> dict[str, Any]:
+            config = {"hosts_file": str(write(tmp_path, *names, *spares)), "timeout": 2}
+            return net.converge([], strategy="erlang_hosts", config=config, policy={**AT_ONCE, "prune_live": True})
 
         result = run(*addresses)
         assert (result["verdict"], result["converged"], is_whole(nodes)) == ("whole", True, True), result
@@ -198,3 +197,4 @@ def test_spare_names_block_only_removals_and_take_one_line(tmp_path: Path) -> No
         assert run(*addresses, "10.64.255.1")["verdict"] == "not_whole"  # the router, which has no epmd
         result = run(*addresses[:2])
         assert (result["status"], result["pruned"], is_whole(nodes)) == (PARTIAL, [], True), result
+        assert [one["node"] for one in run(*addresses[:2], spares=())["pruned"]] == [nodes[2].name]
