@@ -193,7 +193,9 @@ def test_chat_hears_that_an_older_schedule_may_undo_a_removal(hooked):
     with beams(3) as nodes:
         join(nodes)
         policy = {"scope": ["app@*"], "absent_for": 0, "confirmation_interval": 0}
-        hooked.define(nodes[:2], memory=str(hooked.home / "state"), policy=policy)
+        hooked.define(nodes, memory=str(hooked.home / "state"), policy=policy)
+        hooked.run(**SCHEDULED).ok()
+        hooked.list(nodes[:2])
         hooked.run(**SCHEDULED).ok()
         assert heal(nodes)["changed"]
         assert "older schedule" in _chat_after(hooked, 0) + _chat_after(hooked, 180)

@@ -9,7 +9,7 @@ import os
 import shlex
 from contextlib import suppress
 from pathlib import Path
-from typing import Mapping, Optional
+from typing import Optional
 
 from ..storage import schedules
 from ..storage.backend import StateBackend, StateError
@@ -37,9 +37,11 @@ class PauseChange:
         self._switch, self._store, self._backend, self._pause = switch, store, backend, pause
         self._cluster, now = switch.cluster, store.clock()
         others = switch.list_other_pauses(now)
-        self._seen = switch.describe_cluster(self._find_nodes() if pause or others or store.state.pause else {})
+        self._seen = switch.describe_cluster(self._cluster.nodes)
         if store.state.pause and store.state.pause.until > now.wall:
             self._check_owner(store.state.pause, store.state.paused_cluster)
+        if not self._cluster.nodes:  # the source fails
+            self._seen = switch.describe_cluster(store.state.nodes)
         own = {str(schedules.notice_path(name, backend.location)) for name in schedules.list_schedules()}
         same = [one for one in others if one.location in own or is_same_cluster(self._seen, one.state)]
         self._replaced = [one for one in same if one.location in own or self._may_replace(one.state)]
@@ -70,13 +72,6 @@ class PauseChange:
                     _delete_pause(one)
         except OSError as error:
             raise StateError(f"not all runs see the change, because {error.filename}: {error.strerror}") from error
-
-    def _find_nodes(self) -> Mapping[str, Optional[str]]:
-        """Return the cluster's nodes. The source is queried only if the state may have those of another cluster."""
-        state = self._store.state
-        if state.nodes and not (self._backend.is_remote or self._cluster.is_written or state.pause):
-            return state.nodes
-        return self._cluster.nodes or ({} if state.pause else state.nodes)
 
     def _check_owner(self, pause: Pause, paused: Optional[PausedCluster]) -> None:
         """Protect the pause of another cluster that has the same state, as in a shared Kubernetes namespace."""
