@@ -25,7 +25,7 @@ _RUNS = (
         for name in ("fail_on", "harm", "named_removals", "obstacles", "reconciler", "round*", "runs", "source_reader")
     ),
 )
-_PAUSES = ("_state/safeguards/test_lock_and_pause.py", "_state/safeguards/test_pause_elsewhere.py")
+_PAUSES = tuple(f"_state/safeguards/test_{name}.py" for name in ("pause_elsewhere", "namesakes", "lock_and_pause"))
 _COPIES = tuple(f"_state/copies/test_{name}.py" for name in ("copy_facts", "project_copies", "rule_for_copies"))
 _PATTERNS = {
     "_config/unused_options.py": ("_config/test_unused_options.py",),

@@ -112,3 +112,6 @@
   original: 'for stored in backend.list_states(True):'
   mutated: 'for stored in backend.list_states(False):'
   reason: Timing only. With a cached list, a name may stay unplaced until the next run, which keeps members.
+- file: _state/safeguards/other_pauses.py
+  function: _PausedStatesCache
+  reason: The cache and its filter only save time. test_claims.py counts the reads of a fleet.

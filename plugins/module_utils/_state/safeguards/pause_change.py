@@ -46,16 +46,13 @@ class PauseChange:
         same = [one for one in others if one.location in own or is_same_cluster(self._seen, one.state)]
         self._replaced = [one for one in same if one.location in own or self._may_replace(one.state)]
         self.remaining = max((switch.name_pause(one) for one in same if one not in self._replaced), default=None)
+        self.is_needed = bool(pause or store.state.pause or self._replaced)
         for one in self._replaced:
             if not (one.group and one.group.is_remote):
                 _check_access(Path(one.location) if one.group else Path(one.location).parent, one.pause)
         self.schedules = [name for name in schedules.list_schedules() if pause and self._needs_notice(name)]
         if pause and store.state.scheduled is None:
             self._check_other_places()
-
-    @property
-    def is_needed(self) -> bool:
-        return bool(self._pause or self._store.state.pause or self._replaced)
 
     def apply(self) -> None:
         """Store the new pause everywhere before the earlier ones are deleted, so that no run finds a gap."""

@@ -8,18 +8,17 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import time
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.other_pauses import (
     SeenCluster,
     is_same_cluster,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.pause_change import PauseChange
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.namesakes import label_file
@@ -34,63 +33,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies impor
 
 from tests.harness.paths import ROOT
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, RunsWithMemory
+from tests.harness.simulation.runs import RunsWithMemory
 
 from ..._planner.plans import names
+from .cluster_files import NODES, OTHERS, File, command, install, is_schedule_paused
 
-NODES, OTHERS = names(1, 2, 3, 4), names(5, 6, 7, 8)
-
-
-@pytest.fixture(autouse=True)
-def host(tmp_path, monkeypatch):
-    monkeypatch.setattr(schedules, "SCHEDULES", str(tmp_path / "etc"))
-    monkeypatch.setattr(schedules, "SCHEDULE_DIRECTORIES", (f"{tmp_path}/var/{{}}",))
-    monkeypatch.setenv("ANSIBLE_HOME", str(tmp_path / "home"))
-    monkeypatch.delenv("SELFHEAL_CLUSTER_MEMORY", raising=False)
-
-
-class File(Runs):
-    """The runs of a cluster file that lists a simulated cluster."""
-
-    def __init__(self, path: Path, nodes=NODES, name="chat", memory=None, **options):
-        super().__init__(Path("/unused"), Cluster(nodes))
-        self.path, self.nodes, self.memory = path, nodes, memory
-        written = {"strategy": "static", "config": {"nodes": sorted(nodes)}, "policy": {"scope": ["app@*"]}, **options}
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(json.dumps({"topologies": {name: written}}))
-        self.topology = parse_topology({"topology": name, **written})
-
-    def open_state(self):
-        return open_state(self.topology, self.memory, converges=True, cluster_file=str(self.path))
-
-    def pause(self, seconds=3600):
-        state = self.open_state()
-        pause = Pause(time.time() + seconds, "upgrade") if seconds else None
-        PauseChange(state.pause, state.store, state.store.backend, pause).apply()
-
-    @property
-    def is_paused(self):
-        self.cluster.isolate(max(self.nodes))
-        return not self.converge(self.nodes)["connected"]
-
-
-def install(tmp_path, topologies=("chat",), files=(), has_record=True):
-    (tmp_path / "etc/nightly").mkdir(parents=True)
-    if has_record:
-        (tmp_path / "etc-nightly.pauses").mkdir()
-        record = schedules.ScheduleRecord("nightly", "host localhost", topologies, [*map(str, files)])
-        (tmp_path / "etc-nightly.json").write_text(json.dumps(record._asdict()))
-
-
-def is_schedule_paused(tmp_path, monkeypatch, **options):
-    with monkeypatch.context() as patched:
-        patched.setenv("SELFHEAL_CLUSTER_SCHEDULE", "nightly")
-        patched.setenv("ANSIBLE_HOME", str(tmp_path / "elsewhere"))
-        return File(tmp_path / "etc/nightly/app.cluster.yml", memory=str(tmp_path / "var/nightly"), **options).is_paused
-
-
-def command(nodes):
-    return {"strategy": "command", "config": {"argv": ["printf", "\\n".join(sorted(nodes))], "format": "lines"}}
+pytestmark = pytest.mark.usefixtures("host")
 
 
 @pytest.mark.parametrize("has_run", [True, False])
@@ -322,3 +270,137 @@ def test_pause_without_known_nodes_stops_all_topologies_of_its_name_and_only_its
     assert (staging.is_paused, File(tmp_path / "web.cluster.yml", name="web").is_paused) == (True, False)
     File(failing.path).pause(0)
     assert not staging.is_paused
+
+
+@pytest.mark.parametrize(("own_id", "stored_id", "is_same"), [(None, "7", True), ("7", "7", True), ("8", "", True)])
+def test_other_name_needs_no_cluster_id(own_id, stored_id, is_same):
+    own = SeenCluster("talk", PAUSED, False, id=own_id)
+    assert is_same_cluster(own, State("chat", paused_cluster=PAUSED, cluster=KnownCluster(stored_id, {}))) == is_same
+
+
+def test_two_tasks_without_a_file_do_not_have_the_same_file():
+    paused = PAUSED._replace(file="")
+    own = SeenCluster("chat", paused._replace(nodes={"c": None}), True)
+    assert not is_same_cluster(own, State("chat", paused_cluster=paused))
+
+
+@pytest.mark.parametrize(("cluster_id", "is_paused"), [("7", True), ("8", False), (None, False)])
+def test_observed_cluster_id_decides_under_another_name(tmp_path, cluster_id, is_paused):
+    chat = File(tmp_path / "a.cluster.yml")
+    chat.pause()
+    chat.open_state().store.update(lambda state: setattr(state, "cluster", KnownCluster("7", {})))
+    switch = File(tmp_path / "b.cluster.yml", name="talk").open_state().pause
+    seen = Mock(members=frozenset(), member_table=Mock(cluster_id=cluster_id))
+    switch.read_other_states(Discovery.complete([*map(Node, NODES)]), seen)
+    assert bool(switch.pause_message()) == is_paused
+
+
+def test_longest_pause_applies_beside_a_damaged_state_and_the_own_one_ends_at_once(tmp_path):
+    files = [File(tmp_path / f"{name}.cluster.yml", name=name) for name in ("b", "c", "d")]
+    for file, hours in zip(files, (1, 3, 2)):
+        file.pause(hours * 3600)
+    (tmp_path / "home/selfheal.cluster/a-0").mkdir()
+    (tmp_path / "home/selfheal.cluster/a-0/state.json").write_text('{"pause":[}')
+    assert "topology 'c'" in files[0].converge(NODES)["memory"]["paused"]
+    change = files[0].pause(0)
+    assert (change.is_needed, "topology 'c'" in change.remaining.by) == (True, True)
+    assert not files[0].pause(0).is_needed
+
+    files[2].pause(0)
+    state = files[1].open_state()
+    state.pause.read_other_states(Discovery.complete([*map(Node, NODES)]), Observation({}))
+    state.pause.set_or_clear_pause(None)
+    assert state.pause.pause_message() is None
+
+
+def test_change_is_needed_to_start_a_pause_and_to_end_one_in_another_state(tmp_path):
+    assert File(tmp_path / "app.cluster.yml").pause().is_needed
+    change = File(tmp_path / "app.cluster.yml", policy={"scope": ["*"]}).pause(0)
+    assert (change.is_needed, change.remaining) == (True, None)
+
+
+def test_other_topology_of_the_same_file_does_not_end_the_pause(tmp_path):
+    chat, talk = File(tmp_path / "app.cluster.yml"), File(tmp_path / "app.cluster.yml", name="talk")
+    chat.path.write_text(json.dumps({"topologies": {"chat": {}, "talk": {}}}))
+    chat.pause()
+    talk.pause(0)
+    assert chat.is_paused
+
+
+def test_expired_pause_belongs_to_no_cluster(tmp_path):
+    production, copied = File(tmp_path / "production/app.cluster.yml"), File(tmp_path / "staging/app.cluster.yml")
+    assert not copied.is_paused
+    production.pause(-1)
+    assert not File(tmp_path / "staging/app.cluster.yml", policy={"scope": ["*"]}).pause(0).is_needed
+    File(copied.path, OTHERS).pause()
+
+
+def test_pause_with_a_failing_source_is_for_the_nodes_of_the_last_run(tmp_path):
+    file = File(tmp_path / "app.cluster.yml", strategy="command", config={"argv": ["false"]})
+    assert not file.is_paused
+    file.pause()
+    assert file.open_state().store.state.paused_cluster.nodes.keys() == NODES
+    file.pause(0)
+    assert not file.is_paused
+
+
+def test_other_file_ends_a_pause_that_has_its_nodes_or_that_is_in_its_state_without_any(tmp_path):
+    File(tmp_path / "ann/app.cluster.yml").pause()
+    File(tmp_path / "bob/app.cluster.yml", policy={"scope": ["*"]}).pause(0)
+    assert not File(tmp_path / "ann/app.cluster.yml").is_paused
+    File(tmp_path / "ann/web.cluster.yml", [], "web").pause()
+    File(tmp_path / "bob/web.cluster.yml", OTHERS, "web").pause(0)
+
+
+def test_user_who_cannot_delete_a_notice_cannot_end_the_pause(tmp_path, monkeypatch):
+    install(tmp_path)
+    file = File(tmp_path / "app.cluster.yml")
+    file.pause()
+    (notice,) = (tmp_path / "etc-nightly.pauses").iterdir()
+    assert notice.stat().st_mode & 0o777 == 0o644
+    file.pause()
+    assert notice.exists()
+    monkeypatch.setattr(os, "access", lambda path, _mode: Path(path) != notice.parent)
+    with pytest.raises(StateError, match=r"cannot write to \S*pauses, which has it"):
+        file.pause(0)
+    assert file.open_state().store.state.pause
+
+
+@pytest.mark.parametrize("directory", ["var/nightly", "shared"])
+def test_state_that_the_schedule_uses_needs_no_notice(tmp_path, monkeypatch, directory):
+    install(tmp_path)
+    monkeypatch.setattr(os, "access", lambda *_arguments: False)
+    file = File(tmp_path / "app.cluster.yml", memory=str(tmp_path / directory))
+    if directory == "shared":
+        file.open_state().store.update(lambda state: setattr(state, "scheduled", 1.0))
+    assert file.pause().schedules == []
+
+
+@pytest.mark.parametrize(
+    ("topology", "file", "stored", "fails"),
+    [
+        ("chat", "app", None, True),
+        ("web", "app", None, False),
+        ("chat", "staging", None, False),
+        ("chat", "app", 1.0, False),
+    ],
+)
+def test_pause_fails_for_a_schedule_elsewhere_that_has_another_state(tmp_path, topology, file, stored, fails):
+    record = schedules.ScheduleRecord("nightly", "AWX", [topology], [str(tmp_path / f"{file}.cluster.yml")])
+    path = schedules.record_path(record.name, record.place)
+    path.parent.mkdir(parents=True)
+    path.write_text(json.dumps(record._asdict()))
+    own = File(tmp_path / "app.cluster.yml")
+    own.open_state().store.update(lambda state: setattr(state, "scheduled", stored))
+    with pytest.raises(StateError, match="would not see the pause") if fails else nullcontext():
+        own.pause()
+    assert own.is_paused != fails
+    own.pause(0)
+
+
+def test_lost_state_counts_as_paused(tmp_path):
+    file = File(tmp_path / "app.cluster.yml")
+    assert not file.is_paused
+    for path in tmp_path.rglob("state*.json"):
+        path.write_text("{")
+    assert "may hold a pause" in file.open_state().pause.pause_message()
