@@ -5,6 +5,7 @@ breaking_changes:
   - If a state file and its copy are damaged, or a state's ConfigMap is, ``converge`` changes nothing and fails.
   - Runs obey the pause of a topology that has another name and mostly the same nodes. The finding ``paused_elsewhere``
     is gone.
+  - The playbook ``rolling`` refuses a task that schedules a restart after a package task or another restart.
 bugfixes:
   - A pause stays in force after an edit of the topology's name, source, driver or ``policy.scope``, and after damage to
     the state file.

@@ -96,6 +96,7 @@ class ActionModule(ActionBase):
         selects_tags = self._variables["ansible_skip_tags"] or "all" not in self._variables["ansible_run_tags"]
         tests_connection = not (self._task.check_mode or selects_tags) and tasks.begins_on_member_host()
         self._plan = {**self._plan_steps(read[0], read[1]["nodes"]), "tests_connection": tests_connection}
+        self._plan["always_restarts"] = tasks.has_unreported_restart and not selects_tags
         table = read[0]["table"]
         self._plan["before"] = table and {
             "tolerance": table["tolerance"],
@@ -187,7 +188,10 @@ class ActionModule(ActionBase):
         """Return the option ``progress`` for the current maintenance."""
         visit = self._visits[-1]
         # This step's own change would count in the next step, so the answer is kept.
-        visit.setdefault("changed", bool(visit.get("started")) and has_changed_since(visit["changes"]))
+        is_started = bool(visit.get("started"))
+        visit.setdefault(
+            "changed", is_started and (self._plan["always_restarts"] or has_changed_since(visit["changes"]))
+        )
         run_ids = {one["name"]: one["run_id"] for one in visit["begin"].get("members", ())}
         return {"changed": visit["changed"], "run_ids": run_ids}
 

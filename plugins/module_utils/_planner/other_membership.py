@@ -21,7 +21,7 @@ from .._rules.base import Rules
 
 
 def is_in_database(name: str, observation: Observation) -> bool:
-    """Return True if the node of a mesh is also a member of a database, such as RabbitMQ or a shared Mnesia schema."""
+    """Return True if the node of a mesh is also a member of a database that has its own member list."""
     tables = (view.table for observer, view in observation.views.items() if observer != name and view.table)
     return name in observation.embedded_database_reports or any(name in (one.members or ()) for one in tables)
 

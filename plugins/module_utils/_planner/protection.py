@@ -22,6 +22,7 @@ from .._model.policy import Policy
 Aliases = Mapping[str, "frozenset[str]"]
 """Maps another name of some nodes to their names in the source, or to their hosts."""
 
+_WILDCARD = re.compile(r"[*?\[]")
 _NO_HOST_NAME = re.compile(r".*[@:(].*|[-\d.*?!\[\]]+|[\da-f]{15,}")
 """A full node name, an address or a pattern of addresses, or a member's ID, each without a port."""
 
@@ -101,4 +102,10 @@ def with_placed_entries(
         return not meant.isdisjoint((*names, *map(host_of, names)))
 
     protected = meant.union(filter(is_meant, unlisted))
-    return replace(policy, protected_members=protected, unplaced=find_unplaced(policy.protect, aliases, discovery))
+    unplaced = find_unplaced(policy.protect, aliases, discovery)
+    hosts = [host for node in discovery.nodes if (host := node.attributes.get("inventory_hostname"))]
+    unknown = (unlisted & observation.responding_or_linked_nodes).difference(protected, *aliases.values())
+    if not all(map(discovery.may_generate, unknown)):
+        # A wildcard that matches one host may also mean a host that was deleted before any run saw it.
+        unplaced += tuple(one for one in policy.protect if _WILDCARD.search(one) and matches_any([one], hosts))
+    return replace(policy, protected_members=protected, unplaced=unplaced)

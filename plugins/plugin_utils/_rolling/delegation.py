@@ -8,10 +8,10 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from importlib import import_module
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from ansible import constants as C
 from ansible.errors import AnsibleError
@@ -29,25 +29,48 @@ _MODULES = re.compile(
 _COMMANDS = re.compile(
     r"(^|[;&|(\n])\s*(sudo\s+(-\S+\s+)*|nohup\s+|\w+=\S*\s+)*(\S*/)?"
     r"((reboot|shutdown|poweroff)(?![^\s;&|)])"
-    r"|(systemctl(?!.*\s(-H|--host))|service|rc-service|apt|apt-get|apk|dnf|yum|zypper)"
+    r"|((?<=/init\.d/)\S+|systemctl(?!.*\s(-H|--host))|service|rc-service|apt|apt-get|apk|dnf|yum|zypper)"
     r"\s[^;&|\n]*\b(restart|start|stop|reload|reboot|install|upgrade|add)\b)"
 )
 """The same as a command line."""
 _QUOTED = re.compile(r"""\{\{.*?\}\}|"[^"]*"|'[^']*'|<<.*""", re.DOTALL)
 """The parts of a command line that may be for another machine, as in ``ssh HOST 'a; reboot'``."""
+_SHELLS = ("command", "shell", "raw")
+_SUBSHELL = re.compile(r"""^\s*(?:sudo\s+)?(?:\S*/)?(?:ba)?sh\s+-\w*c\s+["']?""")
 _INCLUDE = re.compile(r"(include|import)_(tasks|role)")
 _ADVICE = 'Nothing was changed. Add delegate_to: "{{ rolling_node.host }}" to'
 
 
+class FoundTask(NamedTuple):
+    """A task, with its name for messages, and a key that may be its module."""
+
+    subject: str
+    action: str
+    options: Mapping[str, Any]
+    keywords: Mapping[str, Any]
+
+    @property
+    def command(self) -> str:
+        return _read_command(self.options) if self.action in _SHELLS else ""
+
+    @property
+    def acts_on_its_machine(self) -> bool:
+        return _acts_on_its_machine(self.action, self.options)
+
+
 class DelegationCheck:
-    """Follows a task file through its blocks, includes, roles and handlers, as far as nothing delegates them.
+    """Follows a task file through its blocks, includes, roles and handlers.
+
+    ``found``: all tasks on the way, also the delegated ones, in order.
 
     :param render: evaluates a template in the name of a file or role.
     """
 
     def __init__(self, loader: DataLoader, render: Callable[[str], Any]) -> None:
         self._loader, self._render = loader, render
-        self._seen: set[Path] = set()
+        self._seen: set[tuple[Path, bool]] = set()
+        self._is_delegated = False
+        self.found: list[FoundTask] = []
 
     def check_file(self, file: Path, directories: Sequence[Path] = ()) -> None:
         """Check the tasks of a file.
@@ -55,8 +78,8 @@ class DelegationCheck:
         :param directories: the directories of the files that have included this file, which Ansible searches too.
         :raises OptionError: a service, package or reboot task is not delegated, or an include cannot be followed.
         """
-        if file.resolve() not in self._seen:
-            self._seen.add(file.resolve())
+        if (file.resolve(), self._is_delegated) not in self._seen:
+            self._seen.add((file.resolve(), self._is_delegated))
             self._check_tasks(self._load(file), file, (file.parent, *directories))
 
     def _check_tasks(self, tasks: Any, file: Path, directories: Sequence[Path]) -> None:
@@ -66,18 +89,26 @@ class DelegationCheck:
             for action, options in _find_actions(task):
                 subject = f"the task {str(task.get('name') or action)!r} in {file}"
                 # The keywords of a dynamic include do not reach its tasks.
-                if _is_placed(options.get("apply") if action in ("include_tasks", "include_role") else task):
-                    continue
-                if action in ("block", "rescue", "always"):
-                    self._check_tasks(task[action], file, directories)
-                elif _INCLUDE.fullmatch(action):
-                    self._check_include(action, options, subject, directories)
-                elif _acts_on_its_machine(action, options):
-                    raise OptionError(
-                        "rolling_tasks",
-                        f"{subject} has no delegate_to, so it would run on the controller. {_ADVICE} it, or to the "
-                        "apply of its include. For the controller, write localhost",
-                    )
+                with self._below(options.get("apply") if action in ("include_tasks", "include_role") else task):
+                    if action in ("block", "rescue", "always"):
+                        self._check_tasks(task[action], file, directories)
+                    elif _INCLUDE.fullmatch(action):
+                        self._check_include(action, options, subject, directories)
+                    elif _acts_on_its_machine(action, options) and not self._is_delegated:
+                        raise OptionError(
+                            "rolling_tasks",
+                            f"{subject} has no delegate_to, so it would run on the controller. {_ADVICE} it, or to the "
+                            "apply of its include. For the controller, write localhost",
+                        )
+                    elif not any(one == "block" or _INCLUDE.fullmatch(one) for one, _ in _find_actions(task)):
+                        self.found.append(FoundTask(subject, action, options, task))
+
+    @contextmanager
+    def _below(self, keywords: Any) -> Iterator[None]:
+        before = self._is_delegated
+        self._is_delegated = before or _is_placed(keywords)
+        yield
+        self._is_delegated = before
 
     def _check_include(self, action: str, options: Mapping[str, Any], subject: str, places: Sequence[Path]) -> None:
         try:
@@ -87,6 +118,8 @@ class DelegationCheck:
                 if key in ("file", "_raw_params", "name", "role", "tasks_from", "handlers_from")
             }
         except AnsibleError:
+            if self._is_delegated:
+                return
             place = "its apply" if action.startswith("include") else "it"
             raise OptionError(
                 "rolling_tasks",
@@ -107,11 +140,11 @@ class DelegationCheck:
         if not role:
             return
         for file in _find_role_files(role / "meta" / "main"):
-            meta = self._load(file) if file not in self._seen else None
-            self._seen.add(file)
+            meta = self._load(file) if (file, self._is_delegated) not in self._seen else None
+            self._seen.add((file, self._is_delegated))
             for one in (meta.get("dependencies") if isinstance(meta, Mapping) else None) or ():
                 dependency = one if isinstance(one, Mapping) else {"role": one}
-                if not _is_placed(dependency):
+                with self._below(dependency):
                     self._check_include("import_role", dependency, f"a dependency in {file}", [role / "tasks"])
         for part in ("tasks", "handlers"):
             for file in _find_role_files(role / part / options.get(f"{part}_from", "main")):
@@ -166,9 +199,16 @@ def _find_actions(task: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, A
 
 
 def _acts_on_its_machine(action: str, options: Mapping[str, Any]) -> bool:
-    if action not in ("command", "shell", "raw"):
+    if action not in _SHELLS:
         return bool(_MODULES.fullmatch(action))
+    command = _SUBSHELL.sub("", _read_command(options))
+    if isinstance(options.get("argv"), list):
+        return bool(_COMMANDS.match(command))
+    return bool(_COMMANDS.search(_QUOTED.sub("_", command)))
+
+
+def _read_command(options: Mapping[str, Any]) -> str:
     words = options.get("argv")
-    if isinstance(words, list):
-        return bool(_COMMANDS.match(" ".join(map(str, words))))
-    return bool(_COMMANDS.search(_QUOTED.sub("_", str(options.get("cmd") or options.get("_raw_params")))))
+    return (
+        " ".join(map(str, words)) if isinstance(words, list) else str(options.get("cmd") or options.get("_raw_params"))
+    )

@@ -17,6 +17,7 @@ from ansible.plugins.loader import action_loader, module_loader
 
 from ...module_utils._model.errors import OptionError
 from .delegation import DelegationCheck, find_role
+from .late_stops import has_unreported_restart, refuse_second_restart
 
 _MEMBER_HOST = re.compile(r"\{\{\s*rolling_node(\.host|\[.host.\])\s*\}\}")
 _BUILTIN = re.compile(r"^ansible\.(builtin|legacy)\.")
@@ -63,7 +64,10 @@ class TaskFile:
         if not self._tasks or not all(isinstance(one, dict) and "hosts" not in one for one in self._tasks):
             raise OptionError("rolling_tasks", f"{self.path} must be a list of tasks, not a playbook or an empty file")
         _check_roles_are_found(self._tasks, os.path.dirname(self.path))
-        DelegationCheck(loader, render).check_file(Path(self.path))
+        check = DelegationCheck(loader, render)
+        check.check_file(Path(self.path))
+        refuse_second_restart(check.found)
+        self.has_unreported_restart = has_unreported_restart(check.found)
 
     @property
     def may_have_handlers(self) -> bool:

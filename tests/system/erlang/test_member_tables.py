@@ -268,9 +268,11 @@ def test_node_with_a_mnesia_schema_of_its_own_is_reported_until_the_advice_is_fo
             (reason,) = result["reasons"]
             assert (result["verdict"], f"lacks {own.name}" in reason) == ("not_whole", True)
 
-        advice = re.findall(r"mnesia:\w+\(\S*(?: \[Member\])?\)", reason)
+        advice = re.findall(r"mnesia:\w+\((?:[^()]|\(\))*\)", reason)
         own.eval(", ".join([f'File = "{tmp_path}/copy"', f"Member = '{one.name}'", *advice]))
         assert [heal(nodes, **options)["verdict"] for options in ({}, MESH_ONLY)] == ["whole"] * 2
+        own.eval("mnesia:stop(), mnesia:start()")
+        assert heal(nodes)["verdict"] == "whole"
         assert "{kept,a,1}." in (tmp_path / "copy").read_text()
 
         own.kill()

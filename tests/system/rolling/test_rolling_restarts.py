@@ -12,7 +12,9 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from threading import Thread
 from time import sleep
 from typing import Any
 
@@ -65,6 +67,25 @@ def test_next_etcd_member_waits_for_a_late_restart_in_the_playbook_and_in_an_own
     assert (log, column(run.stdout, "RESTARTED")) == (in_turn(["kv2", "kv3"]), {"kv2": "yes", "kv3": "yes", "kv1": "-"})
     etcd.ansible.run(*OWN_PLAY, "--limit", "kv.kv1,kv.kv2").ok()
     assert log[4:] == in_turn(["kv1", "kv2"])
+
+
+def test_restart_by_a_request_is_awaited_although_uri_reports_no_change(etcd: Etcd) -> None:
+    log: list[str] = []
+    restart_later = etcd.stack.enter_context(delayed(log))
+
+    class Api(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            (member,) = (one for one in etcd.members if self.path == f"/{one.name}")
+            restart_later(member.name, partial(etcd.restart_now, member))
+            self.send_response(200)
+            self.end_headers()
+
+    server = etcd.stack.enter_context(HTTPServer(("127.0.0.1", 0), Api))
+    Thread(target=server.serve_forever, daemon=True).start()
+    etcd.stack.callback(server.shutdown)
+    url = f"http://127.0.0.1:{server.server_port}/{{{{ rolling_node.name }}}}"
+    roll(etcd, {"ansible.builtin.uri": {"url": url, "method": "POST"}}, "-e", "rolling_skip=kv1").ok()
+    assert log == in_turn(["kv2", "kv3"])
 
 
 def test_change_without_a_restart_stops_the_run_until_the_member_restarts_or_the_option_is_set(etcd: Etcd) -> None:

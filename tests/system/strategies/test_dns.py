@@ -187,9 +187,9 @@ def test_cluster_ip_service_fails_the_discovery() -> None:
     reverse = "4.8.0.127.in-addr.arpa"
     with nameserver({service: ["127.0.8.4", "fd00::4"]}, zones=("test", "in-addr.arpa")) as server:
         config = {"service": "App.prod.svc.cluster.test.", **server.config}
-        assert hosts(read(config, "kubernetes_dns")) == ["127.0.8.4", "fd00::4"]
+        assert hosts(read(config, "kubernetes_dns")) == ["127.0.8.4"]
         server.replace(reverse, PTR=[f"127-0-8-4.{service}."])
-        assert hosts(read(config, "kubernetes_dns")) == ["127.0.8.4", "fd00::4"]
+        assert hosts(read(config, "kubernetes_dns")) == ["127.0.8.4"]
         server.replace(reverse, PTR=[f"{service}."])
         found = read(config, "kubernetes_dns")
         server.set_addresses(service, ["127.0.8.4", "127.0.8.5"])

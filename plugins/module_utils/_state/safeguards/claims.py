@@ -171,7 +171,7 @@ def _find_claims(
             continue
         is_other_cluster = _is_timestamp_recent(
             _ADDRESS_COMPARISON_WINDOW, state.polls.last, now
-        ) and have_different_addresses(own.nodes, state.nodes)
+        ) and _have_different_addresses(own.nodes, state.nodes)
         expiry = state.ran + (_HOUR if _is_own_earlier_state(own, state) else _DAY)
         if now.seconds < expiry and not is_other_cluster and names & state.nodes.keys() and not _is_abandoned(state):
             claimants.append(_Claimant(state, other, expiry))
@@ -234,7 +234,7 @@ def share_most_nodes(one: AbstractSet[str], other: AbstractSet[str]) -> bool:
     return 2 * len(one & other) > min(len(one), len(other))
 
 
-def have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
+def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
     """Return True if two topologies use the same node names for different machines, judging by the addresses.
 
     They must share at least two names, and every shared name with known addresses must differ in address. A single

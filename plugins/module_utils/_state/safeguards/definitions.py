@@ -28,6 +28,13 @@ def read_definition(path: Optional[str], topology: str) -> Optional[Definition]:
     return Definition(socket.gethostname(), path, _hash_options(options))
 
 
+def hash_written_source(path: str, topology: str) -> str:
+    """Return a digest of a topology's source as its cluster file has it. All templates have the same digest."""
+    options = (read_topologies(path) or {}).get(topology)
+    written = {key: options.get(key) for key in ("strategy", "config")} if isinstance(options, Mapping) else {}
+    return "" if "{{" in repr(_select_identity(written)) else _hash_options(written)
+
+
 def defines_topology(path: str, topology: str) -> Optional[bool]:
     """Return whether a cluster file has a topology of this name, or None if the file cannot be read."""
     topologies = read_topologies(path)
@@ -53,13 +60,16 @@ def is_withdrawn(definition: Definition, topology: str) -> bool:
 
 
 def _hash_options(options: Mapping[str, Any]) -> str:
-    """Return a digest of the source, driver and scope as they are written. Templates are not resolved."""
+    return hashlib.sha256(json.dumps(_select_identity(options), default=str, skipkeys=True).encode()).hexdigest()[:16]
+
+
+def _select_identity(options: Mapping[str, Any]) -> list[Any]:
+    """Return the source, driver and scope as they are written. Templates are not resolved."""
     strategy, config, policy = (options.get(key) for key in ("strategy", "config", "policy"))
     if isinstance(config, Mapping) and isinstance(strategy, str) and strategy in strategies.NAMES:
         config = [config.get(key) for key in strategies.get_declared_options(strategy).source]
     scope = policy.get("scope") if isinstance(policy, Mapping) else policy
-    identity = [strategy, config, options.get("driver"), scope]
-    return hashlib.sha256(json.dumps(identity, default=str, skipkeys=True).encode()).hexdigest()[:16]
+    return [strategy, config, options.get("driver"), scope]
 
 
 def read_topologies(path: str) -> Optional[Mapping[str, Any]]:

@@ -17,9 +17,10 @@ from ..storage import schedules
 from ..storage.backend import StateBackend, StateError
 from ..storage.clock import ClockReading
 from ..storage.location import list_directories_of_host
+from ..storage.namesakes import have_common_node, last_nodes
 from ..storage.records import Pause, PausedCluster
 from ..storage.schema import State, decode_state
-from .claims import have_different_addresses, share_most_nodes
+from .claims import share_most_nodes
 
 _PAUSED = b'"pause":['
 """Only the states that contain this are parsed."""
@@ -70,25 +71,25 @@ def _parse_pauses(
 def is_same_cluster(own: SeenCluster, other: State) -> bool:
     """Return True if the pause in another state applies to this run's cluster."""
     paused, listed = other.paused_cluster, own.listed
-    nodes = {**(paused.nodes if paused else {}), **other.nodes}
-    is_elsewhere = have_different_addresses(listed.nodes, nodes)
     if other.topology != own.topology:
+        nodes = {**(paused.nodes if paused else {}), **other.nodes}
         # Other systems run on the same hosts, and their nodes may have the same names.
         has_other_id = other.cluster and other.cluster.id and own.id not in (None, other.cluster.id)
         has_other_members = other.members and own.members and not share_most_nodes(own.members, set(other.members))
         is_other_system = has_other_id or has_other_members or (paused and paused.driver != listed.driver)
-        return share_most_nodes(listed.nodes.keys(), nodes.keys()) and not (is_other_system or is_elsewhere)
+        has_same_nodes = share_most_nodes(listed.nodes.keys(), nodes.keys()) and have_common_node(listed.nodes, nodes)
+        return has_same_nodes and not is_other_system
     if paused and has_same_origin(own, paused, bool(listed.file) and listed.file == paused.file):
         return True
-    known = {*nodes, *other.members}
-    return not known or not (is_elsewhere or known.isdisjoint({*listed.nodes, *own.members}))
+    known = {**(paused.nodes if paused else {}), **last_nodes(other)}
+    return not known or have_common_node({**dict.fromkeys(own.members), **listed.nodes}, known)
 
 
 def has_same_origin(own: SeenCluster, paused: PausedCluster, is_same_file: bool) -> bool:
     """Return True if the run's list succeeds the paused one, even if all its nodes are new."""
     if own.listed.sources == paused.sources:
         return is_same_file or not own.is_written
-    # An unchanged file with other sources is a template, which can describe several clusters.
+    # Sources that differ without an edit come from a template or the environment, and can be several clusters.
     return is_same_file and own.listed.definition != paused.definition
 
 

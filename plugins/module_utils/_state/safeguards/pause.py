@@ -16,7 +16,7 @@ from ..storage.namesakes import ListedCluster
 from ..storage.records import Pause, PausedCluster
 from ..storage.schema import State
 from ..storage.store import StateStore
-from .definitions import read_definition
+from .definitions import hash_written_source
 from .other_pauses import SeenCluster, StoredPause, is_same_cluster, list_pauses
 
 
@@ -56,7 +56,7 @@ class PauseSwitch:
                 return []
             seen = self.describe_cluster({node.name: node.address for node in discovery.nodes})
             seen = seen._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
-            return [*max((self.name_pause(one) for one in pauses if is_same_cluster(seen, one.state)), default=())]
+            return [*max((self.name_pause(one) for one in pauses if self.applies(one, seen)), default=())]
 
         found = self._neighbours[0].run_once(find_longest) if self._neighbours else find_longest()
         self._elsewhere = Pause(*found) if found else None
@@ -65,6 +65,12 @@ class PauseSwitch:
         """Return the pauses of any cluster in the other states that this run can read."""
         own, pauses = self._store.backend, list_pauses(self._neighbours, now)
         return [one for one in pauses if not (own and one.group is own and one.location == own.location)]
+
+    def applies(self, other: StoredPause, seen: SeenCluster) -> bool:
+        """Return True for a pause of this cluster, and for any pause of release 1 in the state that it then had."""
+        own = self._store.backend
+        was_own_state = own and own.location.startswith(f"{other.location}.") and not other.state.paused_cluster
+        return bool(was_own_state) or is_same_cluster(seen, other.state)
 
     def name_pause(self, other: StoredPause) -> Pause:
         """Return a pause of another state, with the name of its topology if that differs."""
@@ -75,8 +81,7 @@ class PauseSwitch:
 
     def describe_cluster(self, nodes: Mapping[str, Optional[str]]) -> SeenCluster:
         cluster, topology = self.cluster, self.cluster.topology
-        definition = read_definition(cluster.file, topology.name)
-        digests = definition.digest if definition else "", hash_sources(topology)
+        digests = hash_written_source(cluster.file, topology.name), hash_sources(topology)
         listed = PausedCluster(cluster.label, cluster.file, *digests, topology.driver, nodes)
         return SeenCluster(topology.name, listed, cluster.is_written)
 

@@ -13,13 +13,14 @@ from typing import Optional
 
 from ..storage import schedules
 from ..storage.backend import StateBackend, StateError
-from ..storage.location import may_run_topology
+from ..storage.location import link_paused_state, may_run_topology
+from ..storage.namesakes import have_common_node
 from ..storage.private_files import replace_file
 from ..storage.records import Pause, PausedCluster
 from ..storage.schema import State, encode_state
 from ..storage.store import StateStore
 from .definitions import defines_topology
-from .other_pauses import StoredPause, has_same_origin, is_same_cluster
+from .other_pauses import StoredPause, has_same_origin
 from .pause import PauseSwitch, describe_pause
 
 _USE_FILE = "or set paused_until in the topology and install the schedule again"
@@ -43,7 +44,7 @@ class PauseChange:
         if not self._cluster.nodes:  # the source fails
             self._seen = switch.describe_cluster(store.state.nodes)
         own = {str(schedules.notice_path(name, backend.location)) for name in schedules.list_schedules()}
-        same = [one for one in others if one.location in own or is_same_cluster(self._seen, one.state)]
+        same = [one for one in others if one.location in own or switch.applies(one, self._seen)]
         self._replaced = [one for one in same if one.location in own or self._may_replace(one.state)]
         self.remaining = max((switch.name_pause(one) for one in same if one not in self._replaced), default=None)
         self.is_needed = bool(pause or store.state.pause or self._replaced)
@@ -57,6 +58,8 @@ class PauseChange:
     def apply(self) -> None:
         """Store the new pause everywhere before the earlier ones are deleted, so that no run finds a gap."""
         self._switch.set_or_clear_pause(self._pause, self._pause and self._seen.listed)
+        if not self._backend.is_remote:
+            link_paused_state(self._backend.location, bool(self._pause))
         notices = [schedules.notice_path(name, self._backend.location) for name in self.schedules]
         notice = State(self._seen.topology, pause=self._pause, paused_cluster=self._seen.listed)
         try:
@@ -73,7 +76,7 @@ class PauseChange:
     def _check_owner(self, pause: Pause, paused: Optional[PausedCluster]) -> None:
         """Protect the pause of another cluster that has the same state, as in a shared Kubernetes namespace."""
         own = self._seen.listed
-        if not paused or not paused.nodes or own.nodes.keys() & paused.nodes.keys():
+        if not paused or not paused.nodes or have_common_node(own.nodes, paused.nodes):
             return
         if not has_same_origin(self._seen, paused, paused.label == own.label):
             raise StateError(
@@ -95,10 +98,12 @@ class PauseChange:
         """Return True if a schedule on this host, or another user of that host, can only see the pause in a notice."""
         is_in_schedule = self._backend.group in schedules.list_state_directories(schedule)
         is_shared = self._store.state.scheduled is not None and not is_in_schedule
-        if not may_run_topology(schedule, self._seen.topology) or (is_shared and self._backend.is_remote):
+        record = schedules.read_public_record(schedule)
+        may_run = may_run_topology(schedule, self._seen.topology) or (record and self._may_be_renamed(record))
+        if not may_run or (is_shared and self._backend.is_remote):
             return False
         subject = f"{schedules.describe_local_schedule(schedule)} would not see the pause"
-        if not schedules.read_public_record(schedule):
+        if not record:
             if self._store.state.scheduled is not None:
                 return False
             raise StateError(
@@ -111,12 +116,18 @@ class PauseChange:
             return False
         raise StateError(
             f"{subject}, because this user cannot write to its state. Run the playbook as root or as the schedule's "
-            f"user, {_USE_FILE}"
+            f"user, {_USE_FILE}. If the schedule manages another cluster, give the topologies different names"
         )
+
+    def _may_be_renamed(self, record: schedules.ScheduleRecord) -> bool:
+        """Return True if the schedule has a topology that was in this cluster file and no longer is."""
+        is_missing = (defines_topology(self._cluster.file, name) is False for name in record.topologies)
+        return self._cluster.label in record.files and any(is_missing)
 
     def _check_other_places(self) -> None:
         for path, record in schedules.list_records_of_other_places():
-            if self._seen.topology in record.topologies and self._cluster.label in ("", *record.files):
+            has_topology = self._seen.topology in record.topologies and self._cluster.label in ("", *record.files)
+            if has_topology or (self._may_be_renamed(record) and not self._backend.is_remote):
                 raise StateError(
                     f"the schedule {record.name!r} ({record.place}) would not see the pause, because it has another "
                     f"state. Pause it there, {_USE_FILE}. To share pauses from now on, install it with memory: "

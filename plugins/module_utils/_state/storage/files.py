@@ -17,7 +17,7 @@ from ..._model.findings import Code, Finding
 from .backend import Change, Lock, LostStateError, StateBackend, StateError, StoredState
 from .clock import ClockReading, format_utc
 from .clock import now as local_time
-from .directory import COPY_FILE, MAX_STATE_BYTES, STATE_FILE, create_directory, read_state
+from .directory import COPY_FILE, MAX_STATE_BYTES, STATE_FILE, create_directory, find_directories_by_name, read_state
 from .lock import FileLock
 from .private_files import NEW_SUFFIX, hold_file_lock, open_private, replace_file, set_modification_time
 from .restores import describe_restore, identify_file, is_restored_file, may_be_from_a_snapshot
@@ -60,7 +60,25 @@ class StateFiles(StateBackend):
         return FileLock(self.location, format_utc(self.clock().wall), self._owner)
 
     def read(self, now: ClockReading) -> Optional[State]:
-        """Return the stored state, from its copy if the state file is damaged or missing."""
+        """Return the stored state. A new state must not take the place of a damaged one, as it would after an edit."""
+        state = self._read_file_or_copy(now)
+        if not state:
+            with contextlib.suppress(OSError):
+                for folder in find_directories_by_name(self.group, os.path.basename(self.location).rpartition("-")[0]):
+                    self._check_not_lost(folder, now)
+        return state
+
+    def _check_not_lost(self, folder: str, now: ClockReading) -> None:
+        other = StateFiles(folder)
+        other.warn = lambda _finding: None
+        try:
+            other._read_file_or_copy(now)
+        except LostStateError:
+            raise
+        except StateError:
+            return
+
+    def _read_file_or_copy(self, now: ClockReading) -> Optional[State]:
         problems = []
         for path in (self._path, self._copy):
             try:

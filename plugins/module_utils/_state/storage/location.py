@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 from contextlib import suppress
+from pathlib import Path
 from typing import Callable, Iterator, NamedTuple, Optional, Sequence
 
 from ..._model.findings import Code, Finding
@@ -108,13 +110,29 @@ def default_directory() -> str:
 
 
 def list_directories_of_host() -> list[StateFiles]:
-    """Return a back end in each state directory that runs on this host use by default, to list its states."""
+    """Return a back end in each state directory that this host uses by default, or in which this user has paused."""
     directories = [default_directory(), os.environ.get(_ENVIRONMENT_VARIABLE, "")]
     if os.environ.get("SUDO_USER"):
         directories.append(f"~{os.environ['SUDO_USER']}/.ansible/selfheal.cluster")
     directories += (one for name in schedules.list_schedules() for one in schedules.list_state_directories(name))
+    with suppress(OSError):
+        directories += (os.path.dirname(os.readlink(link)) for link in _links_directory().iterdir())
     paths = dict.fromkeys(os.path.expandvars(os.path.expanduser(one)) for one in directories)
     return [StateFiles(os.path.join(path, _UNNAMED)) for path in paths if os.path.isabs(path)]
+
+
+def link_paused_state(folder: str, is_paused: bool) -> None:
+    """Keep a link to a paused state in the user's home, by which runs find it after an edit of ``memory``."""
+    link = _links_directory() / hashlib.sha256(os.fsencode(folder)).hexdigest()[:16]
+    with suppress(OSError):  # a container's home may be read-only, and its memory is then fixed
+        link.unlink(missing_ok=True)
+        if is_paused:
+            link.parent.mkdir(0o700, parents=True, exist_ok=True)
+            link.symlink_to(folder)
+
+
+def _links_directory() -> Path:
+    return Path(os.path.expanduser(schedules.ansible_home()), "selfheal.pauses")
 
 
 def may_run_topology(schedule: str, topology: str) -> bool:

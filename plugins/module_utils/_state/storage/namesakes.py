@@ -17,6 +17,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Mapping, Optional, Sequence
 
+from ..._model.addresses import canonical_ip
 from ..._model.errors import ClusterError
 from ..._model.options import Topology
 from ..._strategies import registry as strategies
@@ -25,7 +26,10 @@ from .directory import read_state
 from .jobs import SCHEDULE_VARIABLE, detect_run_context
 from .schema import State, decode_state
 
-_REMOTE = re.compile(rb"(?m)^\s*url\s*=.*?([^/:\s]+?)(?:\.git)?/?\s*$")
+Nodes = Mapping[str, Optional[str]]
+"""The addresses of nodes, by name."""
+_REMOTE = re.compile(rb"(?m)^\s*url\s*=\s*(?:\w+://[^/\s]*|[^/\s]*:)?/*([^?\s]+?)/?(?:\.git)?/?(?:\?\S*)?\s*$")
+"""The path in the URL of a repository's first remote, without the host, which may have credentials."""
 
 
 def label_file(path: Optional[str]) -> str:
@@ -37,27 +41,44 @@ def label_file(path: Optional[str]) -> str:
             remote = None
             with suppress(OSError):
                 remote = _REMOTE.search((top / ".git/config").read_bytes())
-            return f"{Path(path).relative_to(top)} of {os.fsdecode(remote[1]) if remote else top.name}"
+            return f"{Path(path).relative_to(top)} of {os.fsdecode(remote[1]) if remote else str(top).lstrip('/')}"
     return path
+
+
+def have_common_node(ours: Nodes, theirs: Nodes) -> bool:
+    """Return True if a name is in both lists, unless its two IP addresses, or its two host names, differ."""
+
+    def may_be_equal(one: Optional[str], other: Optional[str]) -> bool:
+        if not (one and other) or bool(canonical_ip(one)) != bool(canonical_ip(other)):
+            return True
+        return (canonical_ip(one) or one.lower()) == (canonical_ip(other) or other.lower())
+
+    return any(may_be_equal(ours[name], theirs[name]) for name in ours.keys() & theirs.keys())
+
+
+def last_nodes(state: State) -> Nodes:
+    """Return the members and the listed nodes of a state's last run."""
+    listed = {name: address for name, address in state.nodes.items() if name not in state.unlisted}
+    return {**dict.fromkeys(state.members), **listed}
 
 
 class ListedCluster:
     """The cluster that a run's topology lists.
 
     ``label``: names the run's cluster file, or its schedule. It is empty if the run has neither.
-    ``is_written``: whether the nodes are in the project, so that equal options can list different clusters.
+    ``is_written``: whether the project's files may hold the nodes, so that equal options can list different clusters.
     ``is_confirmed``: whether :meth:`find_state` has shown the state to be this cluster's, so it may store the label.
     """
 
     def __init__(self, topology: Topology, file: Optional[str]) -> None:
         self.topology, self.file, self.is_confirmed = topology, file or "", False
-        self.is_written = all(one.may_be_written for one in strategies.get_capabilities(topology.source))
+        self.is_written = any(one.reads_project for one in strategies.get_capabilities(topology.source))
         schedule = os.environ.get(SCHEDULE_VARIABLE)
         self.label = f"the schedule {schedule!r}" if schedule else label_file(file)
 
     @cached_property
-    def nodes(self) -> Mapping[str, Optional[str]]:
-        """The addresses of the listed nodes by name. It takes one discovery, and is empty if that fails."""
+    def nodes(self) -> Nodes:
+        """The listed nodes, or none if the discovery fails."""
         try:
             return {node.name: node.address for node in strategies.discover(self.topology.source).nodes}
         except ClusterError:
@@ -77,11 +98,11 @@ class ListedCluster:
         if not (self.label or namesakes):
             return folder
         states = {one: _read(one) for one in (folder, *namesakes)}
-        known = {one: {*state.nodes, *state.members} for one, state in states.items()}
+        known = {one: last_nodes(state) for one, state in states.items()}
         found = next((one for one, state in states.items() if self.label in state.files), None)
         if not found and (self.label in owners or not (known[folder] or states[folder].files or namesakes or owners)):
             found = folder
-        found = found or next((one for one in states if not known[one].isdisjoint(self.nodes)), None)
+        found = found or next((one for one in states if known[one] and have_common_node(self.nodes, known[one])), None)
         if found:
             self.is_confirmed = True
             return found

@@ -20,7 +20,7 @@ class PausedCluster(NamedTuple):
     """The cluster for which a pause was set.
 
     ``label``, ``file``: the cluster file's label (see ``namesakes.py``) and path, if there is one.
-    ``definition``: a digest of the topology as that file has it. ``sources``: a digest of its sources alone.
+    ``definition``: a digest of the source as that file has it. ``sources``: one of the sources that the run got.
     ``nodes``: the addresses of the listed nodes, by name.
     """
 

@@ -73,9 +73,9 @@ def notice_path(schedule: str, location: str) -> Path:
     return notice_directory(schedule) / f"{_digest(location)}{_NOTICE_SUFFIX}"
 
 
-def record_path(name: str, place: str) -> Path:
-    """Return the file in which this controller keeps the record of a schedule that it has installed elsewhere."""
-    return _records_directory() / f"{name}-{_digest(place)}.json"
+def record_path(record: ScheduleRecord) -> Path:
+    """Return the file in which this controller keeps the record. Two Kubernetes clusters may have equal places."""
+    return _records_directory() / f"{record.name}-{_digest(record.place)}-{_digest(str(sorted(record.files)))}.json"
 
 
 def list_records_of_other_places() -> Iterator[tuple[Path, ScheduleRecord]]:

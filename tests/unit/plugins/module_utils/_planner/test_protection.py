@@ -66,6 +66,16 @@ def test_unknown_name_keeps_each_running_member_until_a_person_names_it(tmp_path
     assert pruned(protecting(tmp_path, cluster, "web4", remove=[name(4)]).converge(hosts(1, 2, 3))) == [name(4)]
 
 
+@pytest.mark.parametrize(
+    ("entry", "was_listed", "stays"), [("web[34]", False, True), ("web[23]", True, False), ("web3", False, False)]
+)
+def test_wildcard_may_also_mean_a_host_that_no_run_has_seen(tmp_path, entry, was_listed, stays):
+    runs = protecting(tmp_path, Cluster(FOUR), entry)
+    if was_listed:
+        runs.inspect(hosts(1, 2, 3, 4))
+    assert pruned(runs.converge(hosts(1, 2, 3))) == ([] if stays else [name(4)])
+
+
 def test_unknown_name_keeps_no_dead_member():
     policy = parse_policy({"scope": ["*"], "confirmations": 1, "protect": ["web9"]}, {})
     assert plan(discovered(1, 2, 3), seen_down(mesh((1, 2, 3, 4)), 4), policy, IRREVERSIBLE).prunes

@@ -5,14 +5,21 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import now
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.namesakes import ListedCluster
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.namesakes import (
+    ListedCluster,
+    have_common_node,
+    label_file,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import AbsenceCount, Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 
 from ..._planner.plans import names
-from .cluster_files import NODES, OTHERS, File, command
+from .cluster_files import NODES, OTHERS, File
 
 pytestmark = pytest.mark.usefixtures("host")
 
@@ -77,11 +84,52 @@ def test_state_of_another_topology_is_never_used(tmp_path):
     assert location(File(tmp_path / "staging/app.cluster.yml", OTHERS)) != location(web)
 
 
-@pytest.mark.parametrize("sources", [command(OTHERS), {"extra_sources": [command(OTHERS)]}], ids=["alone", "further"])
-def test_files_with_one_live_source_share_a_state_whatever_it_lists(tmp_path, sources):
-    ann = File(tmp_path / "ann/app.cluster.yml", **sources)
+def test_files_with_one_live_source_share_a_state_whatever_it_lists(tmp_path):
+    dns = {"strategy": "dns", "config": {"query": "app.test", "node_basename": "app", "nameservers": ["127.0.0.1:9"]}}
+    ann = File(tmp_path / "ann/app.cluster.yml", **dns)
     ann.converge(NODES)
-    assert location(File(tmp_path / "bob/app.cluster.yml", OTHERS, **sources)) == location(ann)
+    assert location(File(tmp_path / "bob/app.cluster.yml", OTHERS, **dns)) == location(ann)
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs", "is_common"),
+    [
+        ("10.0.0.1", "10.0.0.1", True),
+        ("10.0.0.1", "10.1.0.1", False),
+        ("fd00::1", "fd00:0::1", True),
+        ("web1.Prod.test", "web1.prod.test", True),
+        ("web1.prod.test", "web1.staging.test", False),
+        ("web1.prod.test", "10.0.0.1", True),
+        (None, "10.0.0.1", True),
+        ("10.0.0.1", None, True),
+    ],
+)
+def test_equal_name_is_a_common_node_unless_its_addresses_differ(ours, theirs, is_common):
+    assert have_common_node({"chat@web1": ours, "a": None}, {"chat@web1": theirs, "b": None}) == is_common
+
+
+@pytest.mark.parametrize("url", ["https://ann:token@git.test/a/ops.git?key=secret", "ssh://git@git.test:22/a/ops"])
+def test_label_has_no_host_and_no_credential(tmp_path, url):
+    (tmp_path / ".git").mkdir()
+    (tmp_path / ".git/config").write_text(f"\turl = {url}\n")
+    assert label_file(str(tmp_path / "app.cluster.yml")) == "app.cluster.yml of a/ops"
+
+
+def test_state_that_both_used_in_release_1_is_split_and_its_pause_stops_both(tmp_path):
+    production, staging = (
+        File(tmp_path / "production/app.cluster.yml"),
+        File(tmp_path / "staging/app.cluster.yml", OTHERS),
+    )
+    staging.converge(OTHERS)
+
+    def add_claims_and_pause(state):
+        state.nodes.update(dict.fromkeys(NODES))
+        state.unlisted.update(dict.fromkeys(NODES, AbsenceCount()))
+        state.files, state.pause = [], Pause(time.time() + 3600)
+
+    staging.open_state().store.backend.update(add_claims_and_pause, now(), False)
+    assert location(production) != location(staging)
+    assert (production.is_paused, staging.is_paused) == (True, True)
 
 
 def test_empty_list_and_a_task_start_no_further_state(tmp_path):

@@ -13,6 +13,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.other_pauses import (
@@ -30,6 +31,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.re
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies
 
 from tests.harness.paths import ROOT
 from tests.harness.simulation.cluster import Cluster
@@ -88,7 +91,7 @@ def test_topology_obeys_but_does_not_end_the_pause_of_another_with_the_same_node
 
 
 @pytest.mark.parametrize("has_run", [True, False])
-@pytest.mark.parametrize("source", [lambda _nodes: {}, command], ids=["written", "generated"])
+@pytest.mark.parametrize("source", [lambda _nodes: {}, command])
 def test_staging_and_production_have_their_own_pauses(tmp_path, source, has_run):
     production = File(tmp_path / "production/app.cluster.yml", **source(NODES))
     staging = File(tmp_path / "staging/app.cluster.yml", OTHERS, **source(OTHERS))
@@ -110,14 +113,16 @@ def test_second_checkout_and_a_task_share_the_state_that_has_their_nodes(tmp_pat
         assert first.open_state().location == second.open_state().location == open_state(first.topology, None).location
 
 
-@pytest.mark.parametrize(("remote", "is_same"), [("https://git.example.test/a/ops/", True), ("../ops-test.git", False)])
+@pytest.mark.parametrize(
+    ("remote", "is_same"), [("https://git.example.test/a/ops/", True), ("git@git.example.test:b/ops", False)]
+)
 def test_new_clone_with_a_wholly_new_list_is_the_same_cluster(tmp_path, remote, is_same):
     for clone, url in (("ann", "git@git.example.test:a/ops.git"), ("job", remote)):
         (tmp_path / clone / ".git").mkdir(parents=True)
         (tmp_path / clone / ".git/config").write_text(f'[remote "origin"]\n\turl = {url}\n')
     File(tmp_path / "ann/prod/app.cluster.yml").pause()
     assert File(tmp_path / "job/prod/app.cluster.yml", OTHERS).is_paused == is_same
-    assert label_file(str(tmp_path / "ann/prod/app.cluster.yml")) == "prod/app.cluster.yml of ops"
+    assert label_file(str(tmp_path / "ann/prod/app.cluster.yml")) == "prod/app.cluster.yml of a/ops"
 
 
 def test_file_that_once_shared_a_state_cannot_change_the_pause_of_other_nodes(tmp_path):
@@ -176,6 +181,7 @@ def test_other_clone_with_a_wholly_new_list_ends_the_pause_for_the_schedule_too(
     install(tmp_path)
     for clone in ("ann", "bob"):
         (tmp_path / clone / "ops/.git").mkdir(parents=True)
+        (tmp_path / clone / "ops/.git/config").write_text("url = /srv/ops")
     File(tmp_path / "ann/ops/app.cluster.yml").pause()
     File(tmp_path / "bob/ops/app.cluster.yml", OTHERS).pause(0)
     assert not list((tmp_path / "etc-nightly.pauses").iterdir())
@@ -380,14 +386,14 @@ def test_state_that_the_schedule_uses_needs_no_notice(tmp_path, monkeypatch, dir
     ("topology", "file", "stored", "fails"),
     [
         ("chat", "app", None, True),
-        ("web", "app", None, False),
+        ("web", "web", None, False),
         ("chat", "staging", None, False),
         ("chat", "app", 1.0, False),
     ],
 )
 def test_pause_fails_for_a_schedule_elsewhere_that_has_another_state(tmp_path, topology, file, stored, fails):
     record = schedules.ScheduleRecord("nightly", "AWX", [topology], [str(tmp_path / f"{file}.cluster.yml")])
-    path = schedules.record_path(record.name, record.place)
+    path = schedules.record_path(record)
     path.parent.mkdir(parents=True)
     path.write_text(json.dumps(record._asdict()))
     own = File(tmp_path / "app.cluster.yml")
@@ -404,3 +410,79 @@ def test_lost_state_counts_as_paused(tmp_path):
     for path in tmp_path.rglob("state*.json"):
         path.write_text("{")
     assert "may hold a pause" in file.open_state().pause.pause_message()
+
+
+def test_pause_outlasts_an_edit_of_its_own_directory(tmp_path):
+    File(tmp_path / "app.cluster.yml", memory=str(tmp_path / "one")).pause()
+    edited = File(tmp_path / "app.cluster.yml", memory=str(tmp_path / "two"))
+    assert edited.is_paused
+    edited.pause(0)
+    assert not edited.is_paused
+
+
+def test_edit_does_not_replace_a_lost_state(tmp_path):
+    File(tmp_path / "app.cluster.yml").pause()
+    for path in tmp_path.rglob("state*.json"):
+        path.write_text("")
+    assert not File(tmp_path / "web.cluster.yml", OTHERS, "web").is_paused
+    with pytest.raises(RoundAborted, match="may hold a pause"):
+        File(tmp_path / "app.cluster.yml", policy={"scope": ["*"]}).converge(NODES)
+
+
+def test_edited_template_does_not_end_the_pause_of_its_other_cluster(tmp_path):
+    def environment(nodes, scope):
+        file = File(tmp_path / "app.cluster.yml", nodes, policy={"scope": [scope]}, **command(nodes))
+        written = {"strategy": "command", "config": {"argv": [scope, "{{ env }}"]}}
+        file.path.write_text(json.dumps({"topologies": {"chat": written}}))
+        return file
+
+    environment(NODES, "app@*").pause()
+    environment(OTHERS, "*").pause(0)
+    assert (environment(OTHERS, "*").is_paused, environment(NODES, "*").is_paused) == (False, True)
+
+
+def test_pause_under_a_new_name_reaches_the_schedule_that_has_the_old_one(tmp_path, monkeypatch):
+    renamed = File(tmp_path / "app.cluster.yml", name="talk")
+    install(tmp_path, files=[renamed.path])
+    renamed.pause()
+    assert is_schedule_paused(tmp_path, monkeypatch)
+
+
+def scheduled(file, place="namespace ops"):
+    return ScheduledTopologies("nightly", place, [str(file.path)], ())
+
+
+@pytest.mark.parametrize(
+    ("edit", "is_refused"),
+    [
+        ({}, True),
+        ({"name": "talk"}, True),
+        ({"memory": "kubernetes://ops"}, True),
+        ({"paused_until": "2020-01-01T00:00:00Z"}, True),
+        ({"paused_until": "2100-01-01T00:00:00Z"}, False),
+        ({"name": "web", **command(OTHERS)}, False),
+    ],
+)
+def test_installation_without_a_trial_needs_a_file_that_keeps_the_pause(tmp_path, edit, is_refused):
+    file = File(tmp_path / "app.cluster.yml")
+    file.pause()
+    written = {**json.loads(file.path.read_text())["topologies"]["chat"], **edit}
+    file.path.write_text(json.dumps({"topologies": {written.pop("name", "chat"): written}}))
+    with pytest.raises(PluginError, match="was not installed") if is_refused else nullcontext():
+        scheduled(file).refuse_unseen_pauses(None)
+
+
+def test_schedules_of_one_name_in_two_clusters_keep_their_records_until_their_removal(tmp_path):
+    production, staging = (
+        File(tmp_path / "production/app.cluster.yml"),
+        File(tmp_path / "staging/app.cluster.yml", OTHERS),
+    )
+    for file in (production, staging):
+        scheduled(file).keep_record(True)
+    scheduled(staging).keep_record(False)
+    staging.pause()
+    for name in ("chat", "talk"):
+        with pytest.raises(StateError, match="would not see the pause"):
+            File(production.path, name=name).pause()
+    ScheduledTopologies("nightly", "namespace ops", [], ()).keep_record(False)
+    production.pause()

@@ -1,0 +1,77 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tasks whose restart comes after they have returned, and the harmless tasks that look the same."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from ansible.parsing.dataloader import DataLoader
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._rolling.tasks import TaskFile
+
+UPGRADE = {"ansible.builtin.apt": {"upgrade": "dist"}}
+RESTART = {"service": "name=etcd state=restarted"}
+REBOOT = {"command": "shutdown -r +1"}
+NO_BLOCK = {"systemd": {"name": "etcd", "state": "restarted", "no_block": True}}
+POST = {"uri": {"url": "http://api.test/restart", "method": "post"}}
+
+
+@pytest.fixture
+def load(tmp_path):
+    def load_tasks(*tasks, delegate_to="{{ rolling_node.host }}"):
+        (tmp_path / "tasks.yml").write_text(json.dumps([{"block": tasks, "delegate_to": delegate_to}]))
+        return TaskFile(str(tmp_path / "tasks.yml"), None, DataLoader(), str)
+
+    return load_tasks
+
+
+@pytest.mark.parametrize("first", [UPGRADE, RESTART, {"shell": "apt-get update && apt-get install -y etcd"}])
+@pytest.mark.parametrize("late", [REBOOT, NO_BLOCK, {"command": {"argv": ["systemctl", "restart", "--no-block", "a"]}}])
+def test_scheduled_restart_after_a_possible_restart_is_refused(load, first, late):
+    with pytest.raises(OptionError, match="returns before the member stops"):
+        load(first, late)
+
+
+@pytest.mark.parametrize(
+    "tasks",
+    [
+        [REBOOT],
+        [{"template": {"src": "a", "dest": "b"}}, NO_BLOCK],
+        [UPGRADE, RESTART, {"ansible.builtin.reboot": {}}],
+        [{"service": {"name": "etcd", "state": "stopped"}}, REBOOT],
+        [{"command": "systemctl stop etcd"}, REBOOT],
+        [{"systemd": {"daemon_reload": True}}, NO_BLOCK],
+        [UPGRADE, {"command": "systemctl start --no-block etcd"}],
+        [UPGRADE, {"systemd": {"name": "etcd", "state": "started", "no_block": True}}],
+        [UPGRADE, {"command": "shutdown -c"}],
+        [UPGRADE, {"command": "redis-cli shutdown save"}],
+    ],
+)
+def test_single_or_blocking_restart_is_accepted(load, tasks):
+    assert not load(*tasks).has_unreported_restart
+
+
+@pytest.mark.parametrize(
+    ("tasks", "is_unreported"),
+    [
+        ([POST, {"debug": {}}], True),
+        ([{**REBOOT, "changed_when": False}], True),
+        ([{**REBOOT, "changed_when": False, "when": "is_due"}], False),
+        ([POST, RESTART], False),
+        ([POST, {"command": "kubectl delete pod a"}], False),
+        ([POST, {"kubernetes.core.k8s": {"state": "absent"}}], False),
+        ([{**POST, "changed_when": "result.json.restarted"}], False),
+        ([{"uri": {"url": "http://api.test/health"}}], False),
+    ],
+)
+def test_restart_that_no_task_reports_is_expected(load, tasks, is_unreported):
+    assert load(*tasks).has_unreported_restart == is_unreported
+
+
+@pytest.mark.parametrize("command", ["sh -c 'systemctl restart etcd'", "/etc/init.d/etcd restart"])
+def test_restart_in_a_subshell_or_by_an_init_script_must_be_delegated(load, command):
+    with pytest.raises(OptionError, match="has no delegate_to"):
+        load({"command": command}, delegate_to=None)
