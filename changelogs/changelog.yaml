@@ -825,6 +825,36 @@ releases:
   2.0.0-a1:
     changes:
       breaking_changes:
+        - An option of a strategy, a driver or the policy that has no effect in its
+          topology is an error, which names it. So are a ``policy.scope`` pattern
+          that cannot match, and a port in ``driver_config`` that contradicts a static
+          list. Keys of ``policy`` and ``driver_config`` that are set for many topologies
+          apply where they can, without a warning.
+        - If a state file and its copy are damaged, or a state's ConfigMap is, ``converge``
+          changes nothing and fails.
+        - Runs obey the pause of a topology that has another name and mostly the same
+          nodes. The finding ``paused_elsewhere`` is gone.
+        - The DNS name of a dual-stack Kubernetes Service gives one node for each
+          pod, at its IPv4 address. If the nodes use IPv6, set ``config.types`` to
+          ``[AAAA]``.
+        - The driver ``erlang`` connects the unready pods of a Service that has ``publishNotReadyAddresses``.
+          To prevent that, set ``config.include_not_ready`` to ``false``.
+        - The playbook ``pause`` and the module ``membership_pause`` fail if a schedule
+          on the same host, or one that was installed from it, would not see the pause.
+          The role ``schedule`` fails if the new schedule would miss a pause.
+        - The playbook ``rolling`` also refuses service, package and reboot tasks
+          without ``delegate_to`` in commands, in the roles of collections and in
+          the dependencies of roles. An include whose file is known only during the
+          run needs ``delegate_to`` in its ``apply``.
+        - The playbook ``rolling`` and the module ``maintenance`` wait until the member
+          has restarted if a task has reported a change, and otherwise fail at the
+          timeout. For tasks that need no restart, such as a reload, set ``rolling_expect_restart``
+          or ``expect_restart`` to ``false``.
+        - The playbook ``rolling`` refuses a task that schedules a restart after a
+          package task or another restart.
+        - With ``lookup`` set to ``pods``, the strategy ``kubernetes`` lists only
+          the pods of ``service_name``, and needs the right to list Services. If ``selector``
+          is set and the node names contain the Service, nothing changes.
         - all modules - ``policy`` and ``driver_config`` are merged by key from every
           place that sets them, and ``protect`` adds up. Delete the keys in ``group_vars``
           that a cluster file has hidden and that must not apply.
@@ -833,6 +863,15 @@ releases:
           or the connection in the topology's ``host_vars``.
         - maintenance - the topology's templates no longer see the server's variables.
           Give the topology ``vars_from``.
+        - membership - keep a running node of a mesh that a generated list has never
+          had, such as a FLAME runner, and report it as a ``guest``. To remove it,
+          name it in ``remove``, or set ``policy.prune_live`` to ``true``.
+        - membership - keep every running member while a bare name in ``policy.protect``
+          matches no known node or host (reason ``unplaced``). Write the node's full
+          name or address, or delete the entry.
+        - membership - wait five minutes before removing a running member, with every
+          source except ``static`` and inventory files. Only DNS had that delay. Set
+          ``policy.absent_for`` to change it.
         - 'nodes inventory - AWX imports the topologies'' hosts only from a source
           with ``SELFHEAL_CLUSTER_DISCOVER: false``, which installed schedules have.
           Add that variable where your own templates run the collection''s playbooks.'
@@ -846,22 +885,52 @@ releases:
         - rolling playbook - refuse several topologies without a limit. Add ``--limit
           NAME``, or ``--limit all``.
       bugfixes:
+        - A DNS answer with 100 or more records no longer causes a warning about BIND.
+        - A Kubernetes Service without ports fails a discovery of SRV records, with
+          the cause. It looked empty before.
+        - A member that returns from maintenance is connected again during a pause.
+        - A name of more than 255 characters, or a list of more than 100,000 nodes,
+          is refused at once.
+        - A pause stays in force after an edit of the topology's name, source, driver
+          or ``policy.scope``, and after damage to the state file.
+        - An SRV answer that Consul has cut without the truncation flag is repeated
+          over TCP. Its size was measured wrongly.
         - DNS strategies - repeat a nearly full UDP answer over TCP, because Consul
           cuts answers without saying so. If TCP fails, the discovery is partial.
+        - Names in ``.hosts.erlang`` that do not resolve block only removals, and
+          are reported in one line.
+        - Two cluster files with the same topology name and written lists that have
+          no node in common get separate states, so that neither can end the other's
+          pause.
         - all modules - accept the action group's ``module_defaults`` that only other
           modules of the group use.
         - all modules - apply the ``environment`` of a play for the controller, so
           that its ``KUBECONFIG`` selects the cluster. Refuse a task if the environment
           of the servers' play could select another cluster.
+        - erlang driver - Horde's listener also waits for the last link if Horde starts
+          during a slow join.
+        - erlang driver - no node joins while a member completes no new connection,
+          because its acceptor hangs, its cookie was changed or its certificate has
+          expired. The join used to cut that member off.
+        - erlang driver - the driver is not connected to a booting node when its first
+          link comes up, so Cachex's Jump and Mod routers no longer give keys to the
+          driver's hidden node.
         - membership - ``remove`` no longer fails for a node that has already stopped
           or left. An unknown name causes only a warning if the cluster has no member
           table, and no other unlisted member that the name could mean.
+        - membership - accept the name of a member's inventory host in ``policy.protect``,
+          also after the host was deleted.
+        - membership - report trouble for a member that keeps losing all its links,
+          although each run repairs it.
       minor_changes:
         - 'all modules - find a topology by name with ``topology_hosts: false``, and
           after an import into AWX.'
         - all modules - the hosts of a batch share one run, and report one change.
         - converge role - with ``topology_name``, run once and on the controller in
           a play for any hosts, with the hooks.
+        - erlang driver - a healthy Mnesia cluster is ``whole`` by default. The nodes
+          of its schema are compared with the source, and a listed node with a schema
+          of its own is reported even with ``mesh_only``.
         - membership - add the option ``wait_timeout``, which waits until the nodes
           of the play's current hosts are connected members, and otherwise fails with
           the nodes and the cause.
@@ -870,6 +939,7 @@ releases:
           error names ``driver_config.transport=port_forward``.
         - nodes inventory - a topology may have the name of a group, and its file
           may lie in the directory that the strategy ``inventory`` reads.
+        - nodes_info - return ``generated`` for a list that no person writes.
         - nodes_info - use less CPU time, because a discovery no longer loads the
           code that heals a cluster.
       release_summary: A topology is data. A cluster file changes nothing for your
@@ -882,8 +952,13 @@ releases:
           With ``lookup: pods``, its secret variables were in the inventory, its cache
           and the result of ``nodes_info``. Delete old caches.'
     fragments:
+      - erlang-joins.yml
+      - evidence.yml
       - fewer-imports.yml
       - first-task.yml
+      - pauses.yml
+      - rolling-restarts.yml
       - safe-defaults.yml
+      - sources.yml
       - topology-is-data.yml
     release_date: '2027-01-05'
