@@ -32,7 +32,7 @@ from ..plugin_utils._schedule.pauses import ScheduledTopologies
 from ..plugin_utils._schedule.project import Controller
 
 _SPEC = {
-    "step": {"required": True, "choices": ["prepare", "check", "show_trial", "record", "show", "alert", *STEPS]},
+    "step": {"required": True, "choices": ["prepare", "check", "show_trial", "finish", "alert", *STEPS]},
     "data": {"type": "dict", "default": {}},
 }
 _MACHINE_CONFIGS = ("~/.ansible.cfg", "/etc/ansible/ansible.cfg")
@@ -77,11 +77,11 @@ class ActionModule(ActionBase):
         if step == "check":
             self._check()
             return {}
-        if step == "show":
-            Display().display(f"{self._subject}: {data['text'].rstrip()}")
-            return {}
-        if step == "record":
-            self._read_topologies(self._resolve("__schedule_found").get("project")).keep_record(data["is_present"])
+        if step == "finish":
+            is_present = self._resolve("schedule_state") == "present"
+            self._read_topologies(self._resolve("__schedule_found").get("project")).keep_record(is_present)
+            if is_present:
+                Display().display(f"{self._subject}: {data['text'].rstrip()}")
             return {}
         if step == "show_trial":
             if outcome := parse_trial_output(data["output"]):

@@ -18,8 +18,7 @@ options:
       - V(check) fails if a condition in the task's variable C(__schedule_checks) is true.
       - V(prepare) does the same, warns about settings that have no effect, and finds the project's files.
       - V(show_trial) shows the table of a trial run, and fails if the run found a mistake in the project.
-      - V(record) notes on the controller that the schedule exists, so that a pause which misses it can fail.
-      - V(show) prints a text as plain lines.
+      - V(finish) records the schedule on the controller, so that a pause which misses it can fail, and prints a text.
       - The other steps compare the role's variables with the objects in AWX, and return what has to change.
     type: str
     required: true

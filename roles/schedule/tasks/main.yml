@@ -54,16 +54,9 @@
   ansible.builtin.include_tasks: "{{ 'stop_at_failure.yml' if __schedule_found.ignores_errors else __schedule_tasks }}"
   when: __schedule_found is not failed
 
-- name: Record on the controller which schedule a pause must reach
+- name: Record the schedule on the controller, and show where its job and output are
   selfheal.cluster.schedule_step:
-    step: record
+    step: finish
     data:
-      is_present: "{{ schedule_state == 'present' }}"
+      text: "{{ lookup('ansible.builtin.template', schedule_backend ~ '/summary.j2') if schedule_state == 'present' else '' }}"
   when: not ansible_check_mode and __schedule_found is not failed
-
-- name: Show where the job and its output are
-  selfheal.cluster.schedule_step:
-    step: show
-    data:
-      text: "{{ lookup('ansible.builtin.template', schedule_backend ~ '/summary.j2') }}"
-  when: schedule_state == 'present' and not ansible_check_mode and __schedule_found is not failed

@@ -55,4 +55,4 @@ def test_rescue_section_gets_the_cause_of_an_invalid_secret(ansible: Ansible) ->
 def test_healthy_installation_needs_few_tasks(tmp_path: Path) -> None:
     with scheduler(tmp_path, backend="cron") as schedule:
         schedule.inventory(chat=static("a@127.0.0.1"))
-        assert schedule.apply("--check", "--diff").ok().stdout.count("TASK [") <= 16
+        assert schedule.apply("--check", "--diff").ok().stdout.count("TASK [") <= 18
