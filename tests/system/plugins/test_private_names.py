@@ -19,7 +19,7 @@ from tests.harness.erlang.beam import COOKIE, beams, is_whole
 from tests.harness.paths import ROOT
 
 USED = {"_verbosity", "_inventory", "_ds", "_run_is_verbose", "_handle_warnings_and_exception"}
-USED |= {"_evaluate_patterns", "_subset", "_parent", "_uuid"}
+USED |= {"_evaluate_patterns", "_subset", "_parent", "_uuid", "_getframe", "_tqm", "_stats"}
 FOR_SUBCLASSES = {
     *("_task", "_templar", "_loader", "_connection", "_execute_module"),
     *("_read_config_data", "_cache", "_vars", "_compose", "_set_composite_vars"),

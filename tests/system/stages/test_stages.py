@@ -256,11 +256,12 @@ def test_erlang_node_that_is_set_up_for_one_machine() -> None:
         subject = Subject("erlang", [{"name": "app@web.test", "address": other}], cookie=COOKIE, epmd_port=epmd_port)
         subject.expect("port_closed", subject.names, "listens on another address")
         port = int(node.eval('element(2, erl_epmd:port_please("app", {127,0,0,1}))'))
-        assert "epmd" not in subject.run(port=port)["findings"][0]["message"]
-        assert (subject.counts_as_down(), subject.counts_as_down(port=port)) == (False, True)
+        fixed = {"port": port, "epmd_port": None}
+        assert "epmd" not in subject.run(**fixed)["findings"][0]["message"]
+        assert (subject.counts_as_down(), subject.counts_as_down(**fixed)) == (False, True)
 
         listed = [{"name": "app@web.test", "address": node.address}]
-        subject.expect("wrong_identity", subject.names, "Restart it with the listed name", listed, port=port)
+        subject.expect("wrong_identity", subject.names, "Restart it with the listed name", listed, **fixed)
 
 
 def wait_listening(member: Member) -> None:
