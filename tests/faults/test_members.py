@@ -16,6 +16,7 @@ from ansible.module_utils.common.validation import check_type_list
 from tests.faults.scene import FaultSetup, Row, options
 from tests.harness.dns.faults import FaultyNameserver, faulty_nameserver, records
 from tests.harness.erlang.beam import BASENAME, Beam, beam, beams, is_whole, join, wait_whole
+from tests.harness.erlang.clusters import AT_ONCE
 from tests.harness.loopback import loopback_addresses
 
 
@@ -124,7 +125,7 @@ class EventDuringConfirmation:
         self._event = event
         self._queries = 0
         scene.topology |= {"strategy": "dns"}
-        scene.topology["policy"] = {**scene.topology["policy"], "absent_for": 0}
+        scene.topology["policy"] = {**scene.topology["policy"], **AT_ONCE}
 
     def __call__(self, query: dns.message.Message, transport: str) -> dns.message.Message:
         self._queries += 1
