@@ -125,7 +125,7 @@ def test_damaged_object_is_reported_with_the_command_that_resets_it(api, memory,
     runs = five(memory)
     runs.converge(FIVE)
     api.write("PATCH", "configmaps", None, NAME, patch)
-    if "immutable" in patch:
+    if "state.json" not in patch.get("data", {}):
         assert refusals(runs.converge(FIVE[:4])) == {FIVE[4]: "no_memory"}
     else:
         with pytest.raises(RoundAborted, match="so nothing was changed"):

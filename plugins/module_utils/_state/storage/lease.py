@@ -151,10 +151,10 @@ class Lease(Lock):
             stored = json.loads(data[LOCK_KEY])
             record = LeaseRecord(str(stored["run"]), str(stored["holder"]), float(stored["until"]))
         except (ValueError, TypeError, KeyError, OverflowError, RecursionError):
-            raise self._object.damaged_error() from None
+            raise self._object.damaged_error(kind=StateError) from None
         # After the API server's clock was set back, a dead holder's lease would otherwise seem to last and last.
         if not record.until < self._object.clock().wall + 100 * DURATION:
-            raise self._object.damaged_error()
+            raise self._object.damaged_error(kind=StateError)
         return record
 
 

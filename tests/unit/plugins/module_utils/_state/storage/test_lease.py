@@ -42,8 +42,8 @@ class Stored:
     def expire_cache(self):
         pass
 
-    def damaged_error(self):
-        return StateError("damaged")
+    def damaged_error(self, kind):
+        return kind("damaged")
 
 
 @pytest.fixture
