@@ -16,6 +16,7 @@ import pytest
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import BASENAME, COOKIE, beams, is_whole, join
+from tests.harness.erlang.clusters import AT_ONCE
 from tests.harness.kubernetes.loop_pod import running_loop
 from tests.harness.kubernetes.pod import SERVICE_ACCOUNT
 from tests.harness.loopback import free_port, loopback_addresses
@@ -91,6 +92,7 @@ def test_loop_shows_each_failure_in_its_readiness_and_its_events(api, tmp_path_f
             "strategy": "kubernetes",
             "config": {"lookup": "pods", "selector": "app=chat", "node_basename": BASENAME},
             "driver_config": {"port": nodes[0].port, "cookie": cookie},
+            "policy": AT_ONCE,
         }
         other = {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": cookie}}
         schedule.topologies({"chat": chat, "other": {**other, "memory": False}})
