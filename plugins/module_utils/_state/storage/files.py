@@ -63,8 +63,9 @@ class StateFiles(StateBackend):
         """Return the stored state. A new state must not take the place of a damaged one, as it would after an edit."""
         state = self._read_file_or_copy(now)
         if not state:
+            directory, name = os.path.split(self.location)
             with contextlib.suppress(OSError):
-                for folder in find_directories_by_name(self.group, os.path.basename(self.location).rpartition("-")[0]):
+                for folder in find_directories_by_name(directory, name.rpartition("-")[0]):
                     self._check_not_lost(folder, now)
         return state
 
