@@ -117,7 +117,7 @@ class ErlangMembers(BeamMembers):
         return self._get_booting(name) is not None
 
     def keep_away_from(self, names: Iterable[str]) -> None:
-        """Disconnect from those of the nodes that are booting, before another node gives them their first link."""
+        """Disconnect from the given nodes that are booting, before another node gives them their first link."""
         for booting in filter(None, map(self._get_booting, names)):
             booting.keep_away()
 
@@ -132,7 +132,7 @@ class ErlangMembers(BeamMembers):
         return answer
 
     async def find_answering_peers(self, names: Collection[str]) -> set[str]:
-        """Return those of the nodes that respond to a member's ping now."""
+        """Return the given nodes that respond to a member's ping now."""
         pings = PeerPings(self._try_call, _NONE)
         await pings.ping(names, self.views)
         return pings.answering
