@@ -12,7 +12,7 @@ import re
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -64,7 +64,7 @@ def tracked() -> list[str]:
 
 
 @contextmanager
-def collection(session: nox.Session) -> Iterator[Path]:
+def collection(session: nox.Session) -> Generator[Path]:
     """Change to a copy of the checkout under ansible_collections/selfheal/cluster, as Ansible's tools require."""
     with tempfile.TemporaryDirectory(prefix="selfheal-") as directory:
         copy = Path(directory) / "ansible_collections" / "selfheal" / "cluster"

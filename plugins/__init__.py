@@ -7,8 +7,6 @@ For ``requires_ansible`` in meta/runtime.yml, Ansible only prints a warning, whi
 This file is not sent to remote hosts.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 

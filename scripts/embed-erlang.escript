@@ -179,5 +179,4 @@ header() ->
     "https://www.gnu.org/licenses/gpl-3.0.txt)\n"
     "# SPDX-License-Identifier: GPL-3.0-or-later\n"
     %% REUSE-IgnoreEnd
-    "\"\"\"GENERATED from scripts/*.erl. DO NOT EDIT. To update, run: escript scripts/embed-erlang.escript\"\"\"\n\n"
-    "from __future__ import annotations\n\n".
+    "\"\"\"GENERATED from scripts/*.erl. DO NOT EDIT. To update, run: escript scripts/embed-erlang.escript\"\"\"\n\n".

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Settings for all test processes."""
 
-from __future__ import annotations
-
 import gc
 import os
 import sys

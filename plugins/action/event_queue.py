@@ -6,8 +6,6 @@
 A loop starts a process for its hook, so this file imports only what the step ``receive`` needs.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

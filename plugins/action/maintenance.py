@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The action plugin for the module ``maintenance``, which adds what the play knows about its hosts."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from multiprocessing import parent_process

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The action plugin that runs the module ``membership_info`` inside the controller process when possible."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ..modules.membership_info import COMMAND

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The action plugin that runs and reports on all topologies of a play, for the collection's playbooks and roles."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Mapping

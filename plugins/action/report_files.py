@@ -7,8 +7,6 @@ It runs in Ansible's own process, because module arguments are logged and a larg
 that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import Any

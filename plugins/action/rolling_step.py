@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The action plugin of ``rolling.yml``, which plans the run, begins and ends each maintenance, and reports."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -38,7 +36,7 @@ from ..plugin_utils._runner.exit_report import set_exit_report
 from ..plugin_utils._topology.user_hosts import describe_missing_hosts, describe_user_hosts, resolve_list
 from . import maintenance, membership_info, nodes_info
 
-Result = Mapping[str, Any]
+type Result = Mapping[str, Any]
 
 _KEPT_KEYS = ("failed", "members", "msg", "operations", "reasons", "until", "waited")
 _UNDO_TIMEOUT = "1m"

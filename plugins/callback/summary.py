@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A stdout callback that prints only the topology table, debug output, warnings and failures."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 name: summary
 type: stdout

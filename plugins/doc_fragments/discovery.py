@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Documentation of the discovery options. Types, defaults and choices come from their declarations."""
 
-from __future__ import annotations
-
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ._reference import describe_options, refer_to_options
 

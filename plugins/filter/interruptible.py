@@ -3,16 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The filter ``interruptible``, which makes Ctrl-C and SIGTERM stop the active runs instead of the playbook."""
 
-from __future__ import annotations
-
-from typing import TypeVar
-
 from ..plugin_utils._runner.interruption import install_signal_handler
 
-T = TypeVar("T")
 
-
-def interruptible(hosts: T) -> T:
+def interruptible[T](hosts: T) -> T:
     """Install the signal handler and return the hosts unchanged. See interruptible.yml."""
     install_signal_handler()
     return hosts

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Selects the hosts of each play of the collection's playbooks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

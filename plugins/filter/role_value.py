@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The filter with which the roles compute values that must not become facts, or that only a template needs."""
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Callable, Mapping

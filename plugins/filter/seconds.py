@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The filter ``seconds``: parses a duration in the same way as the options of the modules."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ansible.errors import AnsibleFilterError

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The filter that reads a secret from an inventory file on demand, so that host variables need not hold it."""
 
-from __future__ import annotations
-
 from ..plugin_utils._inventory.raw_text import value_in_text
 
 

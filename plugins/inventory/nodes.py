@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The inventory plugin that adds the topologies in a file, and a host for each node that it discovers."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 name: nodes
 short_description: Topologies and their discovered nodes
@@ -218,7 +216,7 @@ from ..plugin_utils._inventory.source_options import (
 )
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host_vars, keep_topologies
 
-_Nodes = list[dict[str, Any]]
+type _Nodes = list[dict[str, Any]]
 _MAX_CONCURRENT_DISCOVERIES = 8
 _KEYED_GROUP_VARIABLE = trust_as_template("__keyed_group")
 _LOCAL_TMP_OF_SCHEDULE = trust_as_template(

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The lookup plugin that returns the discovered nodes of topologies."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 name: nodes
 short_description: Discover the nodes that should be in a cluster

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The lookup plugin that evaluates a topology's template with the variables of the topology, or of ``vars_from``."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 name: topology_value
 short_description: Internal - evaluate an option or a variable of a topology

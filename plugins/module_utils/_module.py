@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The shared entry point of all modules. It reports each failure with the topology's name and with secrets masked."""
 
-from __future__ import annotations
-
 import os
-from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Optional
+from collections.abc import Callable, Mapping, Set
+from typing import Any, NamedTuple, NoReturn
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -36,7 +35,7 @@ class CommandRequest(NamedTuple):
 
     params: Mapping[str, Any]
     check_mode: bool
-    secrets: AbstractSet[str]
+    secrets: Set[str]
     verbosity: int = 0
 
     @property
@@ -62,8 +61,8 @@ class CommandResult(NamedTuple):
     """The result of a module call, before secrets are masked. ``problem`` is the error message if the call failed."""
 
     returned: ModuleResult
-    problem: Optional[str] = None
-    traceback: Optional[str] = None
+    problem: str | None = None
+    traceback: str | None = None
 
 
 def execute_command(command: Command, request: CommandRequest) -> CommandResult:

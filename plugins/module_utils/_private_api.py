@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Wraps all uses of other packages' private APIs. Each function has a fallback for releases that lack the name."""
 
-from __future__ import annotations
-
 import sys
 import tempfile
+from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager, suppress
-from typing import Any, Callable, Iterator
+from typing import Any
 
 
 def module_verbosity(module: Any) -> int:
@@ -46,7 +45,7 @@ def intercept_host_patterns(manager_class: Any, select: Callable[..., list[Any]]
 
 
 @contextmanager
-def observe_variable_layers(observe: Callable[[Any], None]) -> Iterator[None]:
+def observe_variable_layers(observe: Callable[[Any], None]) -> Generator[None]:
     """Call a function with each dictionary of variables that Ansible lays over others during the block.
 
     Ansible reports no layer that it replaces, but with ``hash_behaviour = merge`` it passes each to one function.
@@ -84,7 +83,7 @@ def current_task() -> Any:
     """Return the task that this process runs, or None if there is none or ansible-core does not expose it."""
     try:
         return sys.modules["ansible._internal._task"].TaskContext.current().task
-    except (AttributeError, LookupError, ReferenceError):
+    except AttributeError, LookupError, ReferenceError:
         return None
 
 
@@ -119,7 +118,7 @@ def print_only_warnings(callback: Any, result: Any) -> bool:
 
 
 @contextmanager
-def hide_messages(display: Any) -> Iterator[list[BaseException]]:
+def hide_messages(display: Any) -> Generator[list[BaseException]]:
     """Hide the warnings and errors that Ansible prints during the block, and yield the exceptions that they report.
 
     Ansible has no API for this, so the methods of its one ``Display`` object are replaced.
@@ -140,7 +139,7 @@ def hide_messages(display: Any) -> Iterator[list[BaseException]]:
 
 
 @contextmanager
-def remove_kubernetes_key_files(directory: str) -> Iterator[None]:
+def remove_kubernetes_key_files(directory: str) -> Generator[None]:
     """Delete the kubernetes client's temporary files after the block. Its atexit handler does not run in a fork.
 
     :param directory: where the files are written. They stay there if the private API is missing.

@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module with which the role ``converge`` takes the events for the hook ``on_event`` from the stored state."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: event_queue
 short_description: Internal - take the next event for the hook on_event

@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module that checks the program of the driver ``external`` for its author."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: external_check
 short_description: Check the program of the driver external against a running cluster

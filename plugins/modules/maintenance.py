@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module that waits until a cluster member can be stopped safely, and later until the member has recovered."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: maintenance
 short_description: Wait until a cluster member may stop, and later until it is back
@@ -269,7 +267,8 @@ waited:
   sample: 2.4
 """
 
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology

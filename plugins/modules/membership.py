@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module that connects missing nodes to a cluster and prunes members that the source does not list."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: membership
 short_description: Connect missing nodes to a cluster and prune members that no longer belong

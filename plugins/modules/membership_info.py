@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The read-only module that returns the desired and actual members of a cluster, and the plan to reconcile them."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: membership_info
 short_description: Show the actual and desired members of a cluster, and the changes it needs

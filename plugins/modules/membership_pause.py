@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module that pauses all changes to a cluster for a given time."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: membership_pause
 short_description: Pause all changes to a cluster for a given time

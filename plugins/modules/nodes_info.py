@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Discover the nodes that should be in a cluster."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: nodes_info
 short_description: Discover the nodes that should be in a cluster

@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The documentation of the action plugin ``playbook_step``."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: playbook_step
 short_description: Internal - a step of the collection's playbooks and roles

@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The documentation of the action plugin ``report_files``, which writes the status page and the metrics."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: report_files
 short_description: Write the state of clusters as an HTML page and as Prometheus metrics

@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The documentation of the action plugin ``rolling_step``."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: rolling_step
 short_description: Internal - a step of the playbook rolling

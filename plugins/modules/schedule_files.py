@@ -90,9 +90,10 @@ import shutil
 import signal
 import stat
 import time
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Iterable, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -104,7 +105,7 @@ _TEMPORARY = ".sources.new"
 class _Entry(NamedTuple):
     """A file, or a directory if ``content`` is None."""
 
-    content: Optional[bytes]
+    content: bytes | None
     mode: int
     user: int
     group: int
@@ -174,7 +175,7 @@ def _list_entry(names: Iterable[str]) -> _Entry:
     return _Entry("".join(f"{name}\n" for name in sorted(names)).encode(), 0o600, 0, 0)
 
 
-def _lock(path: Optional[str], timeout: int) -> None:
+def _lock(path: str | None, timeout: int) -> None:
     """Take the lock, and hold it until the process ends."""
     if not path or not os.path.exists(path):
         return

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The documentation of the action plugin ``schedule_step``."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: schedule_step
 short_description: Internal - a step of the role schedule on the controller

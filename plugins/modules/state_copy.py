@@ -4,8 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module that copies a topology's state from a directory into the Kubernetes API."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 module: state_copy
 short_description: Copy a topology's state from a directory into the Kubernetes API

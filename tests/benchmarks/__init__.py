@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks of the collection on real nodes. Run them with ``make bench``."""
 
-from __future__ import annotations
-
 import resource
 import time
 from pathlib import Path
@@ -48,7 +46,7 @@ def _idle_fraction() -> float:
     """Sample the CPUs briefly, and return the fraction of time that they were idle (proc_stat(5))."""
     before = _cpu_ticks()
     time.sleep(_SAMPLE_SECONDS)
-    spent = [after - ticks for ticks, after in zip(before, _cpu_ticks())]
+    spent = [after - ticks for ticks, after in zip(before, _cpu_ticks(), strict=True)]
     return sum(spent[3:5]) / max(1, sum(spent))
 
 

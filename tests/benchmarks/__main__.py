@@ -9,8 +9,6 @@ Each benchmark runs in its own process and stores its results in .build/benchmar
 then updates the table in the docs.
 """
 
-from __future__ import annotations
-
 import argparse
 import importlib
 import os

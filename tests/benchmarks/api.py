@@ -6,8 +6,6 @@
 Its pods are as large as real ones, including the fields that controllers and the kubelet write.
 """
 
-from __future__ import annotations
-
 import http.server
 import json
 import multiprocessing
@@ -15,7 +13,7 @@ import ssl
 import tempfile
 import urllib.parse
 import urllib.request
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from multiprocessing.connection import Connection
@@ -79,7 +77,7 @@ def path_of(plural: str) -> str:
 
 
 @contextmanager
-def api(count: int) -> Iterator[Api]:
+def api(count: int) -> Generator[Api]:
     """Start a stub API server with ``count`` pods, which also appear as endpoints in EndpointSlices."""
     with tempfile.TemporaryDirectory(prefix="bench-api-") as directory:
         authority = CertificateAuthority(Path(directory))

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the ``kubernetes`` strategy with minimal imports, to measure its peak memory."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Mapping

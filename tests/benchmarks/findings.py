@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmark results: the collection's measurements, the baselines, and the goals."""
 
-from __future__ import annotations
-
 import json
 import math
 import statistics
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
+from itertools import pairwise
 from pathlib import Path
 
 from tests.harness.paths import ROOT
@@ -106,7 +105,7 @@ def by_work(findings: Iterable[Finding]) -> dict[str, list[Finding]]:
 def powers(findings: Sequence[Finding]) -> list[float]:
     """Return the growth exponent of our value from each size to the next. An exponent of 1 means linear growth."""
     points = [(math.log(found.size), math.log(found.median(found.ours))) for found in findings]
-    return [(y - before) / (x - smaller) for (smaller, before), (x, y) in zip(points, points[1:])]
+    return [(y - before) / (x - smaller) for (smaller, before), (x, y) in pairwise(points)]
 
 
 def time_alternately(

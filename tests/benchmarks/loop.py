@@ -9,14 +9,12 @@ It measures the time from a change in the source to the first and to the last li
 that joins or leaves. The collection makes the first link and Erlang makes the rest. The confirmation interval is 0.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -42,7 +40,7 @@ _TAKE = """clock ! {take, self()}, receive {clock, Seen} -> {text, lists:join(" 
 
 
 @contextmanager
-def looping(count: int, interval: float) -> Iterator[tuple[KubeDouble, list[Beam], Run]]:
+def looping(count: int, interval: float) -> Generator[tuple[KubeDouble, list[Beam], Run]]:
     """Start ``count + 1`` nodes and a loop that watches the source. The source omits the last node."""
     with tempfile.TemporaryDirectory() as home, kube_api() as api, beams(count + 1) as nodes:
         options = {

@@ -6,8 +6,6 @@
 python -m tests.benchmarks.page
 """
 
-from __future__ import annotations
-
 import csv
 import io
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A baseline that lists Kubernetes resources with only the standard library."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import ssl

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads and plans a cluster of simulated members with minimal imports, to measure peak memory."""
 
-from __future__ import annotations
-
 import sys
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology

@@ -6,8 +6,6 @@
 PYTHONPATH=.:.build/collections python -m tests.benchmarks.rulebook_path [5 50]
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import time
@@ -61,7 +59,9 @@ def time_steps(running: Rulebook, change: Callable[[], None], is_healed: Callabl
 
 
 def report(what: str, runs: Sequence[tuple[float, ...]]) -> None:
-    shown = ", ".join(f"{step} {median(column):.2f} s" for step, column in zip(STEPS, zip(*runs), strict=True))
+    shown = ", ".join(
+        f"{step} {median(column):.2f} s" for step, column in zip(STEPS, zip(*runs, strict=True), strict=True)
+    )
     print(f"{what} (median of {len(runs)}): {shown}", flush=True)
 
 

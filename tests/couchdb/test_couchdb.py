@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``erlang`` compares the member list of real CouchDB servers with the source."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks the row of each fault against ``expected.csv``, and prints the table of all rows at the end."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

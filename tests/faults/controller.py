@@ -8,8 +8,6 @@ The process reads a line of JSON, prints ``ready``, and starts the run when it g
     {"topology": {…}, "kill": ["prune", 0.02]}      # SIGKILL 0.02 s after the phase "prune" begins
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the collection against real Erlang nodes during a fault, and counts the healthy links that they lose."""
 
-from __future__ import annotations
-
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -76,7 +74,7 @@ class FaultSetup:
     @contextmanager
     def fault(
         self, name: str, *, broken: Sequence[Beam] = (), rounds: int = RUNS_PER_FAULT, **options: Any
-    ) -> Iterator[FaultSetup]:
+    ) -> Generator[FaultSetup]:
         """Inject a fault in the body of the ``with``, then make ``rounds`` runs and add a row to the table.
 
         :param broken: the nodes that the fault affects directly, or that should be pruned.
@@ -175,7 +173,7 @@ def last_message(results: Sequence[dict[str, Any]]) -> str:
 
 
 @contextmanager
-def five_node_mesh(rows: list[Row], group: str, strategy: str) -> Iterator[FaultSetup]:
+def five_node_mesh(rows: list[Row], group: str, strategy: str) -> Generator[FaultSetup]:
     """Start five nodes in a full mesh. The caller sets the topology's ``config``, which depends on their addresses."""
     with beams(5) as nodes:
         join(nodes)

@@ -62,7 +62,7 @@ def run_trial(seed):
 def main(first, count, jobs):
     totals, seeds = {}, range(first, first + count)
     with ProcessPoolExecutor(jobs) as pool:
-        for seed, (kind, faults) in zip(seeds, pool.map(run_trial, seeds)):
+        for seed, (kind, faults) in zip(seeds, pool.map(run_trial, seeds), strict=True):
             totals.setdefault(kind, Counter()).update(["trials", *faults])
             print(f"seed {seed}, {kind}: {', '.join(faults) or 'no harm'}", flush=True)
     for kind, counts in sorted(totals.items()):

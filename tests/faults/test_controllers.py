@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults of the controller: two concurrent runs, and a run that is killed."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.faults.controller import Controller

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults of a DNS source."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -6,10 +6,8 @@
 In the table of results, "links before" counts the voters, and "wrongly dropped" those that were removed by mistake.
 """
 
-from __future__ import annotations
-
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
@@ -114,7 +112,7 @@ class FaultSetup:
 
 
 @contextmanager
-def fault_setup(rows: list[Row], memory: Any, count: int = 3) -> Iterator[FaultSetup]:
+def fault_setup(rows: list[Row], memory: Any, count: int = 3) -> Generator[FaultSetup]:
     with etcds(count) as members:
         members[0].wait_for_changes()
         with Writer(members) as writer:

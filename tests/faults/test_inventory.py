@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A mistake in the inventory, with a healthy source and healthy members."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults of the Kubernetes API as a source."""
 
-from __future__ import annotations
-
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
 from typing import Any
 
@@ -67,7 +65,7 @@ class KubeScene:
         }
 
     @contextmanager
-    def fault(self, name: str, **more: Any) -> Iterator[None]:
+    def fault(self, name: str, **more: Any) -> Generator[None]:
         """Like :meth:`FaultSetup.fault`, and also assert that each run requested the configured resource."""
         before = len(self.api.requests)
         with self.scene.fault(name, **more):

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults of the sources of the strategies ``inventory`` and ``command``, with healthy members."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

@@ -6,8 +6,6 @@
 Disconnecting such a member causes a partition and removes nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults of members, with a healthy source, and unusual spellings of the input."""
 
-from __future__ import annotations
-
 import socket
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, contextmanager
 
 import dns.message
@@ -21,7 +19,7 @@ from tests.harness.loopback import loopback_addresses
 
 
 @contextmanager
-def members(rows: list[Row], *islands: int) -> Iterator[FaultSetup]:
+def members(rows: list[Row], *islands: int) -> Generator[FaultSetup]:
     """Start one mesh of each given size, with a topology that lists all nodes."""
     with beams(sum(islands)) as nodes:
         rest = list(nodes)
@@ -77,7 +75,9 @@ def test_members_unreachable_from_the_controller_keep_their_links(rows: list[Row
     with members(rows, 5) as five:
         unused_addresses = loopback_addresses(2)
         with five.fault("2 of 5 members unreachable from the controller"):
-            far = [{"name": node.name, "address": at} for node, at in zip(five.nodes[3:], unused_addresses)]
+            far = [
+                {"name": node.name, "address": at} for node, at in zip(five.nodes[3:], unused_addresses, strict=False)
+            ]
             want(five, [*(node.name for node in five.nodes[:3]), *far])
         assert_unreachable(five, *(node.name for node in five.nodes[3:]))
 

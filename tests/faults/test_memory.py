@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults that only show over several runs, and that the state directory guards against."""
 
-from __future__ import annotations
-
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -15,7 +13,7 @@ from tests.harness.erlang.beam import is_whole
 
 
 @contextmanager
-def five_with_state(rows: list[Row], folder: Path) -> Iterator[FaultSetup]:
+def five_with_state(rows: list[Row], folder: Path) -> Generator[FaultSetup]:
     with members(rows, 5) as five:
         five.group = "memory"
         five.memory = str(folder / "memory")

@@ -6,8 +6,6 @@
 In the fault table, ``links before`` is the number of members, and ``wrongly dropped`` is how many were forgotten.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path

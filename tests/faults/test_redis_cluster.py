@@ -7,8 +7,6 @@ In the table, ``links before`` are the members, and ``wrongly dropped`` are thos
 stayed. Faults in mid-migration are injected between two calls of the driver, so they do not depend on timing.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import signal

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Partial DNS answers: each has a random subset of the records, as with Route 53 and Cloud Map."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The fault table itself: it counts a lost link, and the guide quotes it correctly."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Hypothesis profile for fuzzing: short and seeded in ``make test``, long and random in ``make fuzz``."""
 
-from __future__ import annotations
-
 import os
 
 from hypothesis import HealthCheck, settings

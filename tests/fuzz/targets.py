@@ -7,10 +7,8 @@ A target accepts any bytes and returns whether the decoder accepted them. It cat
 any other exception fails the test.
 """
 
-from __future__ import annotations
-
 import json
-from typing import Callable
+from collections.abc import Callable
 
 import dns.message
 import dns.rdatatype
@@ -33,7 +31,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kuber
 
 from tests.harness.dns.wire import parse_response
 
-Target = Callable[[bytes], bool]
+type Target = Callable[[bytes], bool]
 
 SECRET = "a-secret-of-the-tests"
 _DESIRED = frozenset({"app@10.0.0.1", "app@10.0.0.2"})
@@ -59,7 +57,7 @@ def view(data: bytes) -> bool:
     """Fuzz the parser of a member's reply to the query for its view."""
     try:
         ConnectionsAndSettingsQuery(_DESIRED, 1.0).parse_member_state(decoder.decode(data))
-    except (TermError, ClusterError):
+    except TermError, ClusterError:
         return False
     return True
 
@@ -186,7 +184,7 @@ def _etcd(read: Callable[[dict[str, object]], object], data: bytes) -> bool:
     answer = _json(data)
     try:
         return isinstance(answer, dict) and bool(read(answer))
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         return False
 
 
@@ -227,7 +225,7 @@ def _exec(data: bytes, driver_config: dict[str, object]) -> bool:
 def _json(data: bytes) -> object:
     try:
         return json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 

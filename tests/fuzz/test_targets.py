@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Every decoder accepts its recorded corpus, and handles any other input with its own error and in bounded time."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The program ``galera`` on real clusters of MariaDB. Run with ``make galera``."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -247,7 +245,7 @@ def test_node_that_was_bootstrapped_after_a_crash_is_a_split_and_the_advice_work
 @pytest.mark.parametrize(("weights", "promised"), [((1, 1, 1), 1), ((2, 2, 1), 1), ((2, 1, 1), 0)])
 def test_cluster_takes_writes_after_the_promised_failures_and_not_after_one_more(tmp_path, weights, promised):
     with galera_cluster(tmp_path, 3) as nodes:
-        for number, (node, weight) in enumerate(zip(nodes, weights), 1):
+        for number, (node, weight) in enumerate(zip(nodes, weights, strict=False), 1):
             node.set_weight(weight)
             total = str(sum(weights[:number]) + 3 - number)
             wait_until(lambda total=total: {one.status("cluster_weight") for one in nodes} == {total}, 60, "a weight")

@@ -6,13 +6,11 @@
 ``earlier_manifests.json`` has the files that the role wrote for a loop before it could write a kustomization.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
@@ -89,7 +87,7 @@ class Cluster:
 
 
 @contextmanager
-def with_earlier_schedule(schedule: Schedule, *apply_options: str) -> Iterator[Cluster]:
+def with_earlier_schedule(schedule: Schedule, *apply_options: str) -> Generator[Cluster]:
     schedule.directory.mkdir()
     for name, text in EARLIER.items():
         (schedule.directory / name).write_text(text)

@@ -6,8 +6,6 @@
 debootstrap and conda-forge make the base image, so that the test needs no registry.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

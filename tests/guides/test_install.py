@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Installs the collection in each way that the manual shows. A local repository stands in for the git URL."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the recipe that makes a new pod wait for its join, with real nodes, controllers and a loop."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the Kubernetes tutorial in one shell, against a real API server and controller manager."""
 
-from __future__ import annotations
-
 import os
 import re
 

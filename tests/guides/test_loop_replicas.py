@@ -61,7 +61,7 @@ def test_rollout_waits_for_neither_a_lost_pod_nor_an_unready_one(tmp_path, optio
             ((True, False), (False, True)),
             ((False,) * 2, (True,) * 2),
         ]:
-            for pod, is_ready in zip(pods, readiness):
+            for pod, is_ready in zip(pods, readiness, strict=False):
                 report(cluster, pod, is_ready)
             wait_until(
                 lambda due=allowed: (may_evict(cluster, first), may_evict(cluster, second)) == due, 120, "the budget"

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Uses the collection with the ansible-core releases of common distributions, which come from PyPI."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

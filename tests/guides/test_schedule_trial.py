@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A Kubernetes schedule's trial and jobs, on a real control plane with a stand-in for the kubelet."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

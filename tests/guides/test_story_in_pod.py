@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The start page's project behaves with a real Kubernetes API as it does in the places of tests/system/story."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness.story.places import AwxScheduleWithKubernetes, Pod

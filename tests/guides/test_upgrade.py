@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the install page: upgrades a loop under a running systemd, and rotates a cookie."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from functools import partial

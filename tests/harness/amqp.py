@@ -9,11 +9,9 @@ with client("127.0.0.1") as shop:
     shop.take("orders")                   # b"1", or None if the queue is empty
 """
 
-from __future__ import annotations
-
 import socket
 import threading
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from typing import Any
 
@@ -68,13 +66,13 @@ class Client:
 
 
 @contextmanager
-def client(address: str) -> Iterator[Client]:
+def client(address: str) -> Generator[Client]:
     with Connection(ConnectionParameters(address, AMQP), timeout=_TIMEOUT) as connection:
         yield Client(connection)
 
 
 @contextmanager
-def connecting(address: str) -> Iterator[None]:
+def connecting(address: str) -> Generator[None]:
     """Hold a connection that has logged in but has not opened a virtual host."""
     with socket.create_connection((address, AMQP), timeout=_TIMEOUT) as raw:
         raw.sendall(frame.ProtocolHeader().marshal())

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A temporary certificate authority for tests."""
 
-from __future__ import annotations
-
 import datetime
 import ipaddress
 import ssl

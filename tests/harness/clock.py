@@ -7,11 +7,9 @@ with within(4, work=0.5):
     ...                    # waits for a 4 s timeout, and does work that takes 0.5 s on an idle machine
 """
 
-from __future__ import annotations
-
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 
 BUSY = float(os.environ.get("TEST_BUSY_FACTOR", "4"))
@@ -19,7 +17,7 @@ BUSY = float(os.environ.get("TEST_BUSY_FACTOR", "4"))
 
 
 @contextmanager
-def within(seconds: float, *, work: float = 1.0) -> Iterator[None]:
+def within(seconds: float, *, work: float = 1.0) -> Generator[None]:
     """Assert that the block takes less than ``seconds + BUSY * work``.
 
     :param seconds: the time that the block may spend waiting.

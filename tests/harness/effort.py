@@ -3,17 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Asserts upper bounds on CPU time."""
 
-from __future__ import annotations
-
 import time
-from typing import Callable, TypeVar
+from collections.abc import Callable
 
 TRIES = 3
 
-T = TypeVar("T")
 
-
-def assert_cheap(action: Callable[[], T], seconds: float) -> T:
+def assert_cheap[T](action: Callable[[], T], seconds: float) -> T:
     """Assert that at least one of a few runs of ``action`` uses less than ``seconds`` of CPU, and return its result.
 
     Several runs are allowed because a garbage collection can inflate any single run.

@@ -12,8 +12,6 @@
 The process of a removed member exits.
 """
 
-from __future__ import annotations
-
 import base64
 import http.client
 import json
@@ -23,7 +21,7 @@ import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -133,7 +131,7 @@ class Member:
     def is_healthy(self) -> bool:
         try:
             return bool(json.loads(self._request("/health", 5))["health"] == "true")
-        except (OSError, ValueError, KeyError, http.client.HTTPException):
+        except OSError, ValueError, KeyError, http.client.HTTPException:
             return False
 
     def is_connected_to(self, member_id: str) -> bool:
@@ -206,7 +204,7 @@ class Member:
         return self._log.read_text()[-3000:] if self._log.exists() else ""
 
 
-Configure = Callable[[Member], None]
+type Configure = Callable[[Member], None]
 
 
 class Members(list[Member]):
@@ -292,7 +290,7 @@ def etcds(
     addresses: Iterable[str] = (),
     ports: Iterable[int] = (),
     configure: Configure | None = None,
-) -> Iterator[Members]:
+) -> Generator[Members]:
     """Start a cluster of ``count`` members, and wait until it is healthy.
 
     :param addresses: of the members, and then of the newcomers; on loopback by default.

@@ -10,9 +10,7 @@
 etcd starts as in kubespray's unit: without flags, with the variables in /etc/etcd.env.
 """
 
-from __future__ import annotations
-
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -67,7 +65,7 @@ class EtcdMachine:
 
 
 @contextmanager
-def etcd_machines(net: Routed, directory: Path, authority: CertificateAuthority) -> Iterator[list[EtcdMachine]]:
+def etcd_machines(net: Routed, directory: Path, authority: CertificateAuthority) -> Generator[list[EtcdMachine]]:
     """Boot a machine for each host of the network, as :func:`ssh_machines` does."""
     with ssh_machines(net, directory, "etcd", "set -a; . /etc/etcd.env; exec etcd", "KILL") as hosts:
         yield [EtcdMachine(host, authority) for host in hosts]

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Host names and separate networks for real etcd members. Pass ``configure`` to :func:`~tests.harness.etcd.etcds`."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import socket
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -92,7 +90,7 @@ class Routed:
         return self._hosts[address].prefix
 
     @contextmanager
-    def isolated(self, member: Member) -> Iterator[None]:
+    def isolated(self, member: Member) -> Generator[None]:
         """Drop all packets between a member and the other hosts. The router still reaches all of them."""
         others = [address for address in self.addresses if address != member.address]
         pairs = [pair for other in others for pair in ((member.address, other), (other, member.address))]
@@ -102,7 +100,7 @@ class Routed:
 
 
 @contextmanager
-def routed(count: int) -> Iterator[Routed]:
+def routed(count: int) -> Generator[Routed]:
     """Create ``count`` hosts. It needs root. Threads that this thread starts meanwhile are on the router too."""
     with network(count) as net, ExitStack() as stack:
         own, inner = (stack.enter_context(open(f"/proc/{pid}/ns/net")) for pid in ("thread-self", net.router.pid))

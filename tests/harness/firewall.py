@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Drops packets between addresses with nftables, inside a network namespace that the test has made."""
 
-from __future__ import annotations
-
 import os
 import subprocess
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Generator, Iterable, Sequence
 from contextlib import contextmanager
 
 
@@ -19,7 +17,7 @@ def dropping(
     verdict: str = "drop",
     cuts_connections: bool = False,
     table: str = "test",
-) -> Iterator[None]:
+) -> Generator[None]:
     """Drop new TCP connections from the first address of each pair to the second. Existing connections keep working.
 
     :param prefix: runs a command in the namespace. Without it, the test must be marked ``isolated``.

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Simulates a state directory whose disk is full."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 from unittest import mock
@@ -18,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.pr
 
 
 @contextmanager
-def disk_full_at_intent() -> Iterator[None]:
+def disk_full_at_intent() -> Generator[None]:
     replace_file = state_file.replace_file
 
     def write(path: str, content: bytes, *options: object) -> None:
@@ -31,7 +29,7 @@ def disk_full_at_intent() -> Iterator[None]:
 
 
 @contextmanager
-def unwritable(folder: Path) -> Iterator[None]:
+def unwritable(folder: Path) -> Generator[None]:
     """Make every process fail to write the state in this folder, which stays readable."""
     obstacle = folder / f"state.json{NEW_SUFFIX}"
     obstacle.mkdir()

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real Galera clusters of MariaDB servers and garbd on loopback addresses, and a client that writes."""
 
-from __future__ import annotations
-
 import os
 import shutil
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -108,7 +106,7 @@ def wait_until_synced(nodes: Sequence[Node], size: int = 0) -> None:
 
 
 @contextmanager
-def held_transfers(home: Path) -> Iterator[None]:
+def held_transfers(home: Path) -> Generator[None]:
     """Keep each donor from sending its files until the context ends."""
     hold = home / "bin" / "rsync.hold"
     hold.touch()
@@ -121,7 +119,7 @@ def held_transfers(home: Path) -> Iterator[None]:
 @contextmanager
 def galera_cluster(
     home: Path, count: int, spare: int = 0, tls: CertificateAuthority | None = None, first_options: Sequence[str] = ()
-) -> Iterator[list[Node]]:
+) -> Generator[list[Node]]:
     """Yield ``count`` Synced nodes, and then ``spare`` nodes that have not started. The user selfheal can read them."""
     (home / "bin").mkdir()
     (home / "bin" / "rsync").write_text(_RSYNC.format(rsync=shutil.which("rsync")))
@@ -160,7 +158,7 @@ def galera_cluster(
 
 
 @contextmanager
-def writes(nodes: Sequence[Node]) -> Iterator[Writer]:
+def writes(nodes: Sequence[Node]) -> Generator[Writer]:
     """Write to any of these nodes until the context ends, and assert that no acknowledged write is lost."""
     nodes[0].sql("DELETE FROM shop.numbers")
     with Writer(

@@ -9,8 +9,6 @@ laptop.commit({"hosts.ini": "…"}).push()
 runner = origin.clone(depth=1)                # as a CI job does
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Mapping

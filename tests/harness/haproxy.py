@@ -7,7 +7,7 @@ import os
 import socket
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -59,7 +59,7 @@ class Haproxy:
 
 
 @contextmanager
-def haproxy(project: Project) -> Iterator[Haproxy]:
+def haproxy(project: Project) -> Generator[Haproxy]:
     """Write the hook ``event.yml`` and the inventory ``hosts``, and run HAProxy during the block."""
     home, hook = project.home, (ROOT / "docs/examples" / "haproxy" / "haproxy.yml").read_text()
     project.write("event.yml", hook.replace("/run/", f"{home}/").replace("/etc/haproxy/", f"{home}/"))

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A project whose topologies of real Erlang nodes send their events to a receiver."""
 
-from __future__ import annotations
-
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
@@ -58,7 +56,7 @@ class Project:
         return self.ansible.playbook(playbook, "-i", "app.cluster.yml", *arguments, **environment)
 
     @contextmanager
-    def loop(self, *arguments: str, playbook: str = CONVERGE) -> Iterator[background.Run]:
+    def loop(self, *arguments: str, playbook: str = CONVERGE) -> Generator[background.Run]:
         """Run a loop during the block, and then kill all its processes."""
         with background.run_playbook(self.ansible, playbook, "-i", "app.cluster.yml", *LOOP, *arguments) as running:
             try:

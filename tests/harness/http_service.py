@@ -13,13 +13,11 @@ with running(Clock()) as clock:
     clock.fault = status(500)                             # instead of the true answer, until it is None
 """
 
-from __future__ import annotations
-
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any, Optional, TypeVar
+from typing import Any
 
 TEXT = "text/plain; charset=utf-8"
 _LONG = 2048
@@ -65,7 +63,7 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
 
-Fault = Callable[[Handler], None]
+type Fault = Callable[[Handler], None]
 
 
 class HttpService(ThreadingHTTPServer):
@@ -76,7 +74,7 @@ class HttpService(ThreadingHTTPServer):
     def __init__(self, address: str = "127.0.0.1") -> None:
         super().__init__((address, 0), Handler)
         self.url = f"http://{address}:{self.server_address[1]}"
-        self.fault: Optional[Fault] = None
+        self.fault: Fault | None = None
         self.requests: list[tuple[str, dict[str, str]]] = []
         self.stopping = threading.Event()
 
@@ -87,11 +85,8 @@ class HttpService(ThreadingHTTPServer):
         """Ignore errors: tests expect clients to disconnect before the response is complete."""
 
 
-S = TypeVar("S", bound=HttpService)
-
-
 @contextmanager
-def running(server: S) -> Iterator[S]:
+def running[S: HttpService](server: S) -> Generator[S]:
     thread = threading.Thread(target=server.serve_forever, args=(0.05,))
     thread.start()
     try:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the tests marked ``isolated`` in a network namespace with only loopback, so that they reach no resolver."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -8,8 +8,6 @@ before = Held()
 before.wait_until_released()
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import os

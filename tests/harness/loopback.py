@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Picks loopback addresses and free ports for tests, and probes ports."""
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import functools

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real MongoDB replica sets on loopback addresses, and runs of the driver ``external`` on them."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
@@ -66,7 +64,7 @@ class Mongod:
             self.process.wait()
 
     @contextmanager
-    def frozen(self) -> Iterator[None]:
+    def frozen(self) -> Generator[None]:
         self.process.send_signal(signal.SIGSTOP)
         wait_frozen(self.process.pid)
         try:
@@ -104,7 +102,7 @@ def mongods(
     options: Sequence[str] = (),
     tls: CertificateAuthority | None = None,
     as_pods: bool = False,
-) -> Iterator[list[Mongod]]:
+) -> Generator[list[Mongod]]:
     """Yield running servers that are in no replica set.
 
     :param as_pods: each server resolves only the names in its ``hosts_file``, and has an address in 10.21.0.0/16,
@@ -156,7 +154,7 @@ def wait_until_missed(observers: Sequence[Mongod]) -> None:
 
 
 @contextmanager
-def majority_writes(servers: Sequence[Mongod]) -> Iterator[None]:
+def majority_writes(servers: Sequence[Mongod]) -> Generator[None]:
     """Write with majority concern until the context ends, and assert that no acknowledged write is lost."""
     hosts = [one.host for one in servers]
     with MongoClient(hosts, replicaSet="rs", w="majority", timeoutMS=30_000, **servers[0].login) as client:

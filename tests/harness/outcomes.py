@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lets a test perform a single action on a driver directly."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver

@@ -8,8 +8,6 @@ end(run)["verdict"]
 kill_after("etcd.driver.remove_member", params, tmp_path)     # after the change, before its outcome is stored
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real Patroni clusters on loopback addresses, each with its own etcd, and a client that writes to the primary."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os
 import shutil
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
@@ -204,7 +202,7 @@ def patroni_cluster(
     settings: Mapping[str, Any] = QUICK,
     tls: CertificateAuthority | None = None,
     password: str = PASSWORD,
-) -> Iterator[list[Patroni]]:
+) -> Generator[list[Patroni]]:
     """Yield a healthy cluster whose first member leads. With ``tls``, the API also needs a certificate and a login."""
     with etcds(1) as (etcd,), ExitStack() as stack:
         addresses = enumerate(loopback_addresses(count), 1)
@@ -222,7 +220,7 @@ def patroni_cluster(
 
 
 @contextmanager
-def writes(members: Sequence[Patroni], pause: float = 0.05) -> Iterator[Writer]:
+def writes(members: Sequence[Patroni], pause: float = 0.05) -> Generator[Writer]:
     """Write to the current primary until the context ends, and assert that no acknowledged write is lost."""
     connections: dict[int, psycopg.Connection] = {}
 

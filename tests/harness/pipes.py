@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A helper that narrows the optional streams of a subprocess."""
 
-from __future__ import annotations
-
 from typing import IO, AnyStr
 
 
-def pipe(stream: IO[AnyStr] | None) -> IO[AnyStr]:
+def pipe[AnyStr: (bytes, str)](stream: IO[AnyStr] | None) -> IO[AnyStr]:
     """Return a subprocess's stream, asserting that it was opened as a pipe."""
     assert stream is not None
     return stream

@@ -3,15 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs commands and starts servers. Each function passes its ``options`` on to ``subprocess``."""
 
-from __future__ import annotations
-
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, Union
+from typing import Any
 
-Command = Sequence[Union[str, Path]]
+type Command = Sequence[str | Path]
 
 
 def run_command(command: Command, **options: Any) -> subprocess.CompletedProcess[str]:
@@ -48,7 +46,7 @@ def start_server(
 
 
 @contextmanager
-def killing(process: subprocess.Popen[bytes]) -> Iterator[subprocess.Popen[bytes]]:
+def killing(process: subprocess.Popen[bytes]) -> Generator[subprocess.Popen[bytes]]:
     """Yield a process. At the end of the context, kill it and wait for it."""
     try:
         yield process

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stands in for the official slim image of Python, so that a test needs no registry. It uses conda-forge's build."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

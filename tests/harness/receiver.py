@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A webhook's receiver, and the hook ``on_event`` that calls it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from typing import Any

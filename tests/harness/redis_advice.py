@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the redis-cli commands that messages print, on servers that need TLS and a login."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -19,7 +17,7 @@ from tests.harness.redis_migration import PASSWORD, guide_acl
 
 
 @contextmanager
-def secured_nodes(count: int, home: Path, **options: str) -> Iterator[Cluster]:
+def secured_nodes(count: int, home: Path, **options: str) -> Generator[Cluster]:
     """Start empty nodes that need TLS, a client certificate and a login. The driver has the manual's ACL rule."""
     (home / "my $certificates").mkdir()
     authority = CertificateAuthority(home / "my $certificates")

@@ -12,8 +12,6 @@
 The server is valkey-server if that is on the PATH, and otherwise redis-server. scripts/with-conda chooses a release.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import re
@@ -22,7 +20,7 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import cache
 from pathlib import Path
@@ -374,23 +372,27 @@ def _by_owner(nodes: Iterable[RedisNode], keys: Sequence[str]) -> Iterator[tuple
     slots = [key_slot(key.encode()) for key in keys]
     for node in nodes:
         own = set(node.slots)
-        yield node, [key for key, slot in zip(keys, slots) if slot in own]
+        yield node, [key for key, slot in zip(keys, slots, strict=True) if slot in own]
 
 
 def problem_of(nodes: Sequence[RedisNode]) -> str:
     """Return why these nodes are not exactly one healthy cluster, or an empty string. It does not use the driver."""
     try:
         views = [node.lines() for node in nodes]
-        for node, view in zip(nodes, views):
+        for node, view in zip(nodes, views, strict=True):
             if view.keys() != {one.id for one in nodes}:
                 return f"{node.name} lists other nodes: {view}"
             if any({"fail", "fail?", "noaddr", "handshake"} & set(line[2].split(",")) for line in view.values()):
                 return f"{node.name} flags a node: {view}"
             if any(line[7] != "connected" for line in view.values()):
                 return f"{node.name} lacks a link: {view}"
-            if any(view[one.id][8:] != own[one.id][8:] for one, own in zip(nodes, views) if own[one.id][3] == "-"):
+            if any(
+                view[one.id][8:] != own[one.id][8:]
+                for one, own in zip(nodes, views, strict=True)
+                if own[one.id][3] == "-"
+            ):
                 return f"{node.name} disagrees about the slots, or a slot is open: {view}"
-            if any(view[one.id][3] != own[one.id][3] for one, own in zip(nodes, views)):
+            if any(view[one.id][3] != own[one.id][3] for one, own in zip(nodes, views, strict=True)):
                 return f"{node.name} disagrees about a role: {view}"
             state, replication = node.pipeline([("CLUSTER", "INFO"), ("INFO", "replication")])
             if (
@@ -412,7 +414,7 @@ def wait_healthy(nodes: Sequence[RedisNode]) -> None:
 
 
 @contextmanager
-def empty_nodes(count: int, configure: Callable[[RedisNode], None] | None = None) -> Iterator[Cluster]:
+def empty_nodes(count: int, configure: Callable[[RedisNode], None] | None = None) -> Generator[Cluster]:
     """Start nodes that know no other. ``configure`` changes each node and newcomer before it starts."""
     with TemporaryDirectory(prefix="redis-") as home:
         cluster = Cluster(Path(home), configure)
@@ -432,7 +434,7 @@ def redis_cluster(
     keys: int = 2000,
     first_slots: int = 0,
     configure: Callable[[RedisNode], None] | None = None,
-) -> Iterator[Cluster]:
+) -> Generator[Cluster]:
     """Start a healthy cluster that has some keys."""
     with empty_nodes(primaries * (replicas + 1), configure) as cluster:
         cluster.form(primaries, first_slots)
@@ -441,7 +443,7 @@ def redis_cluster(
 
 
 @contextmanager
-def cheap_drain(replicas: int = 0, keys: int = 2000, **options: Any) -> Iterator[Cluster]:
+def cheap_drain(replicas: int = 0, keys: int = 2000, **options: Any) -> Generator[Cluster]:
     """Start three shards, of which the first has few slots and may be drained."""
     with redis_cluster(replicas=replicas, keys=keys, first_slots=600, **options) as cluster:
         cluster.driver_config["min_primaries"] = 2
@@ -546,7 +548,7 @@ class Writer:
 
 
 @contextmanager
-def at_call(word: str, fault: Callable[[], None], *, is_after: bool) -> Iterator[None]:
+def at_call(word: str, fault: Callable[[], None], *, is_after: bool) -> Generator[None]:
     """Inject a fault once, just before or after the first pipeline in which a command has this word.
 
     A MIGRATE that only probes the target does not count.

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Helpers for tests of Redis slot migrations: accounts, open slots, and a client that appends to lists."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import threading
@@ -86,7 +84,9 @@ class Appender:
     def lost(self, owner: RedisNode) -> list[str]:
         """Return the lists that lack an element on the node that owns their slot."""
         found = owner.pipeline([("LRANGE", key, 0, -1) for key in self._keys])
-        return [key for key, has in zip(self._keys, found) if not {"first", *self._appended[key]} <= set(has)]
+        return [
+            key for key, has in zip(self._keys, found, strict=False) if not {"first", *self._appended[key]} <= set(has)
+        ]
 
     def _append(self) -> None:
         client = ClusterClient(lambda: [(node.address, node.port) for node in self._cluster[1:]])

@@ -8,8 +8,6 @@ with service_hosts(home, {"kv.kv1": restart_kv1}) as restarted:    # writes host
 assert restarted == ["kv.kv1"]
 """
 
-from __future__ import annotations
-
 import base64
 import http.client
 import json
@@ -17,7 +15,7 @@ import re
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from itertools import count, pairwise
 from multiprocessing.connection import Client, Listener
@@ -60,7 +58,7 @@ def maintain_once(topology: Topology, memory: Path | str, request: MaintenanceRe
 
 
 @contextmanager
-def service_hosts(home: Path, restarts: Mapping[str, Callable[[], object]]) -> Iterator[list[str]]:
+def service_hosts(home: Path, restarts: Mapping[str, Callable[[], object]]) -> Generator[list[str]]:
     """Make each host local, with a ``systemctl`` whose restart calls a function. Yield the hosts as they restart."""
     with service_manager(restarts) as (directory, restarted):
         (home / "host_vars").mkdir(exist_ok=True)
@@ -75,7 +73,7 @@ def service_hosts(home: Path, restarts: Mapping[str, Callable[[], object]]) -> I
 
 
 @contextmanager
-def service_manager(restarts: Mapping[str, Callable[[], object]]) -> Iterator[tuple[str, list[str]]]:
+def service_manager(restarts: Mapping[str, Callable[[], object]]) -> Generator[tuple[str, list[str]]]:
     """Yield the directory of a ``systemctl`` that calls the function for ``$SERVICE_HOST``, and the restarted hosts.
 
     An exception in the function fails the restart. All calls come from one thread that lasts as long as the context,

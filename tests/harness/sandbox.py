@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs a server that refuses root, or whose child processes would outlive it."""
 
-from __future__ import annotations
-
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -46,7 +44,7 @@ class Sandbox:
         self._process.wait()
 
     @contextmanager
-    def frozen(self, title: str) -> Iterator[None]:
+    def frozen(self, title: str) -> Generator[None]:
         """Suspend the one process whose command line has this word."""
         (process,) = (one for one in self._children(recursive=True) if title in _title_of(one).split())
         process.suspend()

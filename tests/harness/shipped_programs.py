@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the driver ``external`` with a shipped program on real servers, and records their replies for the unit tests."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -71,7 +69,10 @@ class Shipped:
     def _record(self, situation: str) -> None:
         """Store two reads of each server, because the driver reads a member again if it seems to be behind."""
         first, second = ([self._query(one) for one in self._servers] for _read in range(2))
-        lines = (json.dumps({**one.node, "reads": reads}) + "\n" for one, *reads in zip(self._servers, first, second))
+        lines = (
+            json.dumps({**one.node, "reads": reads}) + "\n"
+            for one, *reads in zip(self._servers, first, second, strict=False)
+        )
         (RECORDINGS / f"{self._program}-{situation}.jsonl").write_text("".join(lines))
 
     def _query(self, server: Any) -> list[Any] | None:

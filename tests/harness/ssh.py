@@ -11,12 +11,10 @@ Each machine is a network namespace with an sshd that listens only on a second a
 the function for the machine's first address.
 """
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -52,7 +50,7 @@ class Site:
 
 
 @contextmanager
-def ssh_machines(net: Routed, restarts: Mapping[str, Callable[[], object]]) -> Iterator[Site]:
+def ssh_machines(net: Routed, restarts: Mapping[str, Callable[[], object]]) -> Generator[Site]:
     with ExitStack() as stack:
         home, remote = (Path(stack.enter_context(TemporaryDirectory())) for _place in range(2))
         programs, restarted = stack.enter_context(service_manager(restarts))

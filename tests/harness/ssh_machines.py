@@ -11,11 +11,9 @@ Each machine has its own host name, network, processes, /etc, /run and /var/lib,
 systemd does not run there. A script takes the place of ``systemctl``, and runs the service for any unit name.
 """
 
-from __future__ import annotations
-
 import shutil
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -96,7 +94,7 @@ class SshMachine:
 @contextmanager
 def ssh_machines(
     net: Routed, directory: Path, prefix: str, service: str, stop_signal: str = "TERM"
-) -> Iterator[list[SshMachine]]:
+) -> Generator[list[SshMachine]]:
     """Boot a machine for each host of the network. The directory gets the keys ``host_key`` and root's ``user_key``.
 
     :param prefix: the host names without their numbers.

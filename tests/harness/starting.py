@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Distinguishes servers that fail to start from a test that fails. Only the first is a reason to repeat the test."""
 
-from __future__ import annotations
-
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 
 from tests.suites.needs import advice, missing_programs
@@ -16,7 +14,7 @@ class ServerDidNotStart(Exception):
 
 
 @contextmanager
-def starting(server: str) -> Iterator[None]:
+def starting(server: str) -> Generator[None]:
     """Raise :class:`ServerDidNotStart` for any error in the block.
 
     The block must only start fresh servers. A restart, a start that joins a cluster which the collection has changed,

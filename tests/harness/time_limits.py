@@ -6,8 +6,6 @@
 It applies only inside the test process: a run through Ansible uses the real timeouts. A test can override a timeout.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 
 import pytest

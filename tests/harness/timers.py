@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Ages the timers of trouble in a state directory, so that no test waits for their limits."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Helpers that wait for a condition instead of sleeping for a fixed time."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable

@@ -18,8 +18,6 @@ The part ``machine`` adds a host with a temporary /etc and /var (see ``tests.har
 The supervisor process exits after IDLE_TIMEOUT seconds without a command.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -8,8 +8,6 @@
 Each step is cached in .build/kubelet until its code or its inputs change. A changed collection repeats the last two.
 """
 
-from __future__ import annotations
-
 import fcntl
 import functools
 import hashlib

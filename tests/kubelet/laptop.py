@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The shell of the tutorial's reader, and queries that check the pods without using the collection."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

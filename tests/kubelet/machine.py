@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Starts a Kubernetes cluster whose only node is an emulated machine. The control plane runs outside that machine."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the Kubernetes tutorial on a real kubelet, and then operates the cluster that the tutorial leaves."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

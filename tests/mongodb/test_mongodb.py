@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``external`` with the example program, on real replica sets. Run with ``make mongodb``."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """MongoDB in a StatefulSet, whose pods are in the API double. Only the members can resolve the pods' names."""
 
-from __future__ import annotations
-
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -40,7 +38,7 @@ def publish(servers: Sequence[Mongod], to: Sequence[Mongod]) -> None:
 
 
 @contextmanager
-def pods(servers: Sequence[Mongod]) -> Iterator[dict[str, Any]]:
+def pods(servers: Sequence[Mongod]) -> Generator[dict[str, Any]]:
     """Yield the options of a topology that lists the servers as pods."""
     with kube_api() as api:
         for one in servers:

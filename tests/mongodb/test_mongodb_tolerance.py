@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The number of failures that we promise for MongoDB, checked by killing the worst members at once."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

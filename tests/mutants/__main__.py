@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Make small faults in the safety logic, and report each one that no unit test notices."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

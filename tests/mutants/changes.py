@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the functions that have changed since a commit."""
 
-from __future__ import annotations
-
 import ast
 import subprocess
 from collections.abc import Iterator

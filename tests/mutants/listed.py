@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The list of the mutants that need no test, each with its reason."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import product
 from pathlib import Path
@@ -44,4 +42,4 @@ def read_entries() -> Iterator[Entry]:
             if not fields.pop("reason", ""):
                 raise SystemExit(f"{path}: an entry of {fields.get('function', fields['file'])} has no reason.")
             for values in product(*(one if isinstance(one, list) else [one] for one in fields.values())):
-                yield Entry(**dict(zip(fields, values)))
+                yield Entry(**dict(zip(fields, values, strict=True)))

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the mutants of a source file that change a decision, and leaves out those that change a message."""
 
-from __future__ import annotations
-
 import copy
 import re
 from collections import Counter

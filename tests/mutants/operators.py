@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The kinds of fault: a selection of cosmic-ray's operators, and the operators that it lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from cosmic_ray.operators.operator import Operator
@@ -70,7 +68,7 @@ class FixResult(_Replace):
             return ()
         annotation = node.search_ancestor("funcdef").annotation
         result = annotation.get_code().strip() if annotation else ""
-        return ("True", "False") if result == "bool" else ("None",) if result.startswith("Optional[") else ()
+        return ("True", "False") if result == "bool" else ("None",) if result.endswith("| None") else ()
 
 
 class SwapOpposites(_Replace):

@@ -7,8 +7,6 @@ Starting pytest takes far longer than most mutants need to fail a test. The fork
 loaded functions, so no file is changed.
 """
 
-from __future__ import annotations
-
 import gc
 import importlib
 import multiprocessing

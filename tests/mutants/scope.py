@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The source files that are mutated, and the unit tests that must notice their mutants."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 SOURCES = Path("plugins/module_utils")

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The program ``patroni`` on real clusters. Run with ``make patroni``."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from functools import partial

@@ -7,8 +7,6 @@ It runs one of the suites releases-NAME of tests/suites/table.py. It exits with 
 a version could not be tested.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

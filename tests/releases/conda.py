@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Installs server versions from conda-forge, each in its own environment. This takes seconds and needs no root."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

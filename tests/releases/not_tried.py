@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The exception for a version that could not be tested."""
 
-from __future__ import annotations
-
 
 class NotTried(Exception):
     """A version could not be installed. The message is the reason that the results table shows."""

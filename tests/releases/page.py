@@ -6,8 +6,6 @@
 python -m tests.releases.page      # rewrites the page from tried.json, without running tests
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

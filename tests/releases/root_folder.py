@@ -12,8 +12,6 @@
 ``made.json`` is absent during changes, so a chroot that an interrupted run left behind is rebuilt.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -131,7 +129,7 @@ class RootFolder:
     def _stamped_mirror(self) -> str | None:
         try:
             stamp = json.loads(self._stamp.read_text())
-        except (FileNotFoundError, ValueError):
+        except FileNotFoundError, ValueError:
             return None
         return stamp["mirror"] if stamp["suite"] == self.suite else None
 

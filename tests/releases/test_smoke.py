@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Smoke tests: each server starts and reports the version of the package under test."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

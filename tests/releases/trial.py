@@ -8,8 +8,6 @@ there, the version under test broke it. If it fails there too, the test or the c
 no version that can run the test, the cause is undecided.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

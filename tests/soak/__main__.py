@@ -10,8 +10,6 @@ Each seed runs in network, mount and PID namespaces of its own. When its first p
 kernel ends its servers and removes their networks and disks. Only the logs in .build/soak stay.
 """
 
-from __future__ import annotations
-
 import argparse
 import logging
 import os
@@ -131,7 +129,7 @@ def main() -> int:
     if len(figures) > 1:
         _print_totals(figures)
     worse = _compare_setups(figures)
-    failed = [str(one) for one, code in zip(seeds, codes) if code or one in worse]
+    failed = [str(one) for one, code in zip(seeds, codes, strict=True) if code or one in worse]
     print(f"failed seeds: {', '.join(failed)}" if failed else f"all {len(seeds)} seeds passed")
     return bool(failed)
 

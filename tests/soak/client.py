@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The client that appends elements through every server during a soak, and the check of what the cluster has kept."""
 
-from __future__ import annotations
-
 import itertools
 import threading
 import time

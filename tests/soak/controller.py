@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs of the collection during a soak, each in a process of its own in the controller's network namespace."""
 
-from __future__ import annotations
-
 import logging
 import multiprocessing
 import os

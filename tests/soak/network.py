@@ -6,8 +6,6 @@
 The soak itself runs in the namespace of the bridge, so no partition affects its client or its checks.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import subprocess

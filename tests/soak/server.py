@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A server of a soak: a host with a disk and at most one process."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -18,8 +18,6 @@ The others wait for their condition. Harm can show late, so a step in which a ru
 checks once the servers have had the time to notice a failure.
 """
 
-from __future__ import annotations
-
 import itertools
 import os
 import time
@@ -27,7 +25,6 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from typing import TypeVar
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import get_declared_options
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
@@ -44,7 +41,6 @@ from tests.soak.source import Source
 from tests.soak.steps import RECOVER, ROLL, Step, first_servers
 from tests.soak.systems.base import MEMBERS, Job, Options, Result, System, VotingGroups, messages_of
 
-T = TypeVar("T")
 _POLICY = {"absent_for": 0, "confirmation_interval": 0.1, "max_prune": "100%", "prune_live": True, "drain": True}
 """It removes whatever may be removed, so that no limit hides a wrong decision."""
 _RUN_UNDER_FAULTS = 40.0
@@ -440,7 +436,7 @@ def _is_whole(result: Result | None) -> bool:
     return result is not None and result["verdict"] == "whole"
 
 
-def _wait_until_none(problem: Callable[[], T], interval: float = 0.2) -> T:
+def _wait_until_none[T](problem: Callable[[], T], interval: float = 0.2) -> T:
     """Poll until there is no problem, or the time is over. Return the last result."""
     deadline = time.monotonic() + _CONDITION
     while (found := problem()) and time.monotonic() < deadline:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The source of a soak: a nameserver that lists servers, and that can fail."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import dns.message

@@ -12,8 +12,6 @@ A step is a fault and a run of the controller. Faults accumulate until the next 
 The sequence depends on the seed alone, not on what the servers do, so the printed steps replay a failure.
 """
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The tests of state in the Kubernetes API. They need a real API server: the one in TEST_KUBECONFIG, or their own."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness.ansible.command import Ansible

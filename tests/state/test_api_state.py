@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What only the Kubernetes back end has to deal with: outages, clocks, leases, damage and the cost of requests."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that messages name AWX's jobs, users and templates. The variables are those that AWX 24.6.1 gives a job."""
 
-from __future__ import annotations
-
 import json
 
 from tests.harness.ansible import inventories

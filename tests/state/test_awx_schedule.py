@@ -6,8 +6,6 @@
 Each way in which the schedule can stop working must show as a failed job with a notification.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import os

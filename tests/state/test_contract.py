@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What both back ends must do, on simulated clusters."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

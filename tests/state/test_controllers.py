@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Controllers that share only the API, on real etcd and Erlang clusters. Each playbook has a new home directory."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from unittest.mock import Mock

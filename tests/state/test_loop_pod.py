@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A loop that cannot do its job shows that to ``kubectl``. The API server is real, and the kubelet is simulated."""
 
-from __future__ import annotations
-
 import os
 import re
 import socket

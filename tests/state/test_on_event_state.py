@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests the hook ``on_event`` with two controllers whose state is in a real API server."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from contextlib import suppress

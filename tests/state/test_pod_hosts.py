@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests the option ``pod_hosts``: the lists on a real API server, and tasks with the real kubectl on the double."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A ConfigMap that is restored from a backup causes no removal, and a write without a response takes effect once."""
 
-from __future__ import annotations
-
 import json
 import time
 

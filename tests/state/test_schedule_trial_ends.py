@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A trial in Kubernetes that cannot finish names the cause. The API server is real; the test sets the pod status."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.ansible.command import Ansible

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """``fail_on: state_unusable`` fails a run whose state needs a person, and not one that meets an outage."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

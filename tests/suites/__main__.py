@@ -6,8 +6,6 @@
 TEST_WORKERS limits the tests that run at once. At TEST_DEADLINE, in seconds since 1970, the run stops.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import math

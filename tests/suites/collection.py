@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lists every test of the repository with its marks and suites, for the tests that check the table and the manual."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the libraries and programs that ``make setup`` installs and that this machine lacks."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

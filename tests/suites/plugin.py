@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The pytest plugin that prepares a fresh clone, selects a suite's tests, and explains what is not installed."""
 
-from __future__ import annotations
-
 import importlib
 import os
 import re

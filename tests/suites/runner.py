@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs suites side by side within one limit of workers, and goes on after a failure."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The servers that suites name in ``table.py``, and the main tests that ``make releases`` repeats for each."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 _MESH_TESTS = (

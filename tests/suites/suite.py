@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One row of the table of suites: which tests it has, and the command that runs them."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Set
 from dataclasses import dataclass, field

@@ -6,8 +6,6 @@
 The Makefile, ``.ci/run`` and the workflows all read it. Suites start in this order, so slow ones come first.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from tests.suites.servers import SOFTWARE

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of the release tarball: its contents, and its playbooks once installed."""
 
-from __future__ import annotations
-
 import subprocess
 import tarfile
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Few examples of each property in ``make test``, all of them in ``ansible-test units``, which is one of the gates."""
 
-from __future__ import annotations
-
 from hypothesis import HealthCheck, settings
 
 # How fast a busy machine makes examples says nothing about the code.

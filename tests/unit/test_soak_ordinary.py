@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The events of an ordinary soak, and its checks on journals that the tests construct."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The parts of make soak that need no servers: its steps, and the check of the stored lists."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.soak.client import lists_problem

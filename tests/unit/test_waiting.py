@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The time limits of ``wait_until``."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import waiting

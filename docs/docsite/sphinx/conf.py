@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Sphinx, for the site that `make docs` builds. It needs no network, neither here nor at its reader's."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A real DNS server (Knot DNS) on a loopback port, with one zone whose records the demo changes."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One real Erlang node on a loopback address of its own, without epmd."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import select

@@ -13,8 +13,6 @@ The supervisor stops its processes and removes its directory on the command ``st
 started it exits, or after ``LIFETIME`` seconds.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -26,8 +24,9 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
-from typing import IO, Any, Callable, cast
+from typing import IO, Any, cast
 
 from nameserver import NameServer
 from node import Node

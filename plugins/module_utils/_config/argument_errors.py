@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Words the errors that Ansible's argument validation finds."""
 
-from __future__ import annotations
-
-from typing import Any, Iterable, Mapping
+from collections.abc import Iterable, Mapping
+from typing import Any
 
 from .._model.options import Spec
 from .._model.suggestions import join_problems, unknown_options

@@ -7,9 +7,8 @@ Each type is checked and each secret is masked before a run starts, whichever st
 options have no defaults here, because the same option can have a different default in each strategy.
 """
 
-from __future__ import annotations
-
-from typing import Any, Iterable, Tuple
+from collections.abc import Iterable
+from typing import Any
 
 from .._drivers import registry as drivers
 from .._model.options import CALLS, Options, Spec
@@ -56,7 +55,7 @@ TOPOLOGY_SPEC: dict[str, dict[str, Any]] = {
 }
 
 
-class _ListedChoices(Tuple[str, ...]):
+class _ListedChoices(tuple[str, ...]):
     """Choices that Ansible does not enforce. ``parse_topology`` suggests a name, and accepts an empty driver."""
 
     def __contains__(self, value: object) -> bool:

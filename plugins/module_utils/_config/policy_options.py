@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the argument specification of the option ``policy``, validates the option and fills in its defaults."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Iterable, Mapping, Optional, Sequence
+from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
@@ -154,7 +153,7 @@ def check_protect_patterns(patterns: Iterable[str]) -> None:
             )
 
 
-def _why_pattern_matches_nothing(pattern: str) -> Optional[str]:
+def _why_pattern_matches_nothing(pattern: str) -> str | None:
     loose = spelling_insensitive_key(pattern)
     example = _WILDCARD.sub("x", loose)
     if not _NODE_NAME_PATTERN.fullmatch(example):

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds and masks the secrets among a module's options."""
 
-from __future__ import annotations
-
-from typing import Any, Iterator, Mapping, Optional
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._io.secrets import MASK
 from .._model.endpoints import has_credentials, rejoin_split_passwords
@@ -30,7 +29,7 @@ def find_secret_options(
                     yield from find_secret_options(option["options"], entry, (*path, key, str(index)))
 
 
-def mask_options(spec: Optional[Spec], value: Any) -> Any:
+def mask_options(spec: Spec | None, value: Any) -> Any:
     """Return a copy of the options in which each secret, and each endpoint with credentials, is masked.
 
     An unknown option and a dictionary that could not be parsed are masked too, because they may hold a secret.

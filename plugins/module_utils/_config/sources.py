@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the sources in a topology's options, which may not have been validated yet."""
 
-from __future__ import annotations
-
-from typing import Any, Callable, Mapping
+from collections.abc import Callable, Mapping
+from typing import Any
 
 EXTRA_SOURCES = "extra_sources"
 SOURCE_KEYS = ("strategy", "config", EXTRA_SOURCES)

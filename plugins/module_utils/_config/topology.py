@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Validates a topology's options, and builds a :class:`Topology` or raises an error that names the bad option."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Collection, Mapping, Optional, Sequence
+from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -179,7 +178,7 @@ def _fit_source_to_driver(
     return source
 
 
-def parse_watch_option(value: Any) -> Optional[bool]:
+def parse_watch_option(value: Any) -> bool | None:
     """Parse the option ``watch``.
 
     :returns: the boolean value, or None for ``auto`` (watch if the source supports it).
@@ -207,7 +206,7 @@ def parse_fail_on(requested: Collection[str]) -> list[str]:
     return words
 
 
-def parse_paused_until(text: Optional[str]) -> Optional[float]:
+def parse_paused_until(text: str | None) -> float | None:
     """Parse the option ``paused_until`` into seconds since 1970.
 
     :raises OptionError: the value is not a time.
@@ -215,7 +214,7 @@ def parse_paused_until(text: Optional[str]) -> Optional[float]:
     return parse_time("paused_until", text) if text else None
 
 
-def _parse_driver_override(options: DriverOptions, override: Optional[Mapping[str, Any]]) -> dict[str, Any]:
+def _parse_driver_override(options: DriverOptions, override: Mapping[str, Any] | None) -> dict[str, Any]:
     """Validate the option ``driver_override``. Ansible does not mask its values, so it takes no secret."""
     if not override:
         return {}
@@ -294,7 +293,7 @@ def _validate_source_nodes(driver: str, options: DriverOptions, source: Source) 
     if is_basename_pattern(config["node_basename"]):  # validation must not query epmd
         source = replace(source, config={**config, "node_basename": re.sub(r"[*?]", "x", config["node_basename"])})
     nodes = strategies.discover(source).nodes
-    for index, (entry, node) in enumerate(zip(config["nodes"], nodes)):
+    for index, (entry, node) in enumerate(zip(config["nodes"], nodes, strict=False)):
         option = f"config.nodes[{index}]"
         if options.erlang_names:
             try:

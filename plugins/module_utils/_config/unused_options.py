@@ -7,9 +7,8 @@ A value that equals the default asks for nothing, and is accepted. So is a setti
 turns off, such as ``prune`` or ``validate_certs``. No rule depends on the listed nodes, so scaling causes no error.
 """
 
-from __future__ import annotations
-
-from typing import Any, Iterable, Iterator, Mapping, NamedTuple
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
 
 from .._drivers import registry as drivers
 from .._model.endpoints import try_parse_endpoint

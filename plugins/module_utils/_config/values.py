@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parsers for option values: durations, points in time, and lists."""
 
-from __future__ import annotations
-
 import math
 import re
+from collections.abc import Iterable
 from contextlib import suppress
-from datetime import datetime, timezone, tzinfo
+from datetime import UTC, datetime, tzinfo
 from itertools import groupby
-from typing import Any, Iterable, Optional
+from typing import Any
 
 from .._model.endpoints import rejoin_split_passwords
 from .._model.errors import OptionError
@@ -55,13 +54,13 @@ def parse_duration(option: str, value: Any, least: float = 0.0, most: float = ma
     return seconds
 
 
-def _duration_to_seconds(text: str) -> Optional[float]:
+def _duration_to_seconds(text: str) -> float | None:
     try:
         return float(text)
     except ValueError:
         match = _DURATION.fullmatch(text)
     numbers = match.groups()[1:] if match else ()
-    parts = [float(number) * seconds for number, seconds in zip(numbers, _SECONDS_PER_GROUP) if number]
+    parts = [float(number) * seconds for number, seconds in zip(numbers, _SECONDS_PER_GROUP, strict=False) if number]
     return round(sum(parts), 9) if parts else None
 
 
@@ -78,9 +77,9 @@ def parse_time(option: str, value: str) -> float:
     raise OptionError(option, f"{value!r} is not a time: {_TIME_HINT}")
 
 
-def _time_zone(offset: Optional[str], name: Optional[str]) -> Optional[tzinfo]:
+def _time_zone(offset: str | None, name: str | None) -> tzinfo | None:
     if not name:
-        return datetime.strptime(offset, "%z").tzinfo if offset else timezone.utc
+        return datetime.strptime(offset, "%z").tzinfo if offset else UTC
     from zoneinfo import ZoneInfo  # Python 3.8 lacks it
 
     return ZoneInfo(name)

@@ -32,11 +32,10 @@ the members confirm it, ``Failed`` if no part of it can still take effect, ``Pen
 ``Unknown``, the driver starts no further action. Outcomes are reported, never raised.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from types import MappingProxyType
-from typing import AbstractSet, Callable, Collection, Iterable, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import NamedTuple
 
 from .._model.findings import Code
 from .._model.harm import BrokenPath, DataLoss
@@ -48,11 +47,11 @@ from .._model.plan import Action, Stage
 from .._model.readiness import HandBack, ReplicationState, ServerProcess
 from .._rules.base import Rules
 
-OutcomeCallback = Callable[[Action, Outcome], None]
+type OutcomeCallback = Callable[[Action, Outcome], None]
 """The callback that takes the outcome of an action."""
-FailureCause = Union[Failed, Pending, str, None]
+type FailureCause = Failed | Pending | str | None
 """Why an action failed, or None if it succeeded. A text is the cause of a finding with the code ``step_failed``."""
-FailureCauses = Mapping[Action, FailureCause]
+type FailureCauses = Mapping[Action, FailureCause]
 RECONNECTED = Failed("the node was disconnected, and reconnected by itself", Code.NODE_RETURNS)
 """The outcome of a prune that the node has undone. Runs do not repeat such a prune."""
 
@@ -92,7 +91,7 @@ class Driver:
     """Whether the member table has no addresses, so that runs store them for ``last_listed``, as for any mesh."""
     listed_as: Mapping[str, str] = MappingProxyType({})
     """The name that discovery last gave each member, by member id. A run sets it before reading the cluster."""
-    known_revision: Optional[DataRevision] = None
+    known_revision: DataRevision | None = None
     """The highest revision that was stored before the cluster is read. A run sets it, like ``listed_as``."""
     needs_second_read = False
     """Whether to read twice before a stop or removal. A member that is cut off then lacks the first read's write."""
@@ -203,7 +202,7 @@ class Driver:
         """Read what shows whether a responding member has restarted. This method changes nothing and does not raise."""
         return ServerProcess()
 
-    async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
+    async def hand_over(self, member: str, stopping: Set[str]) -> None:
         """Move work, such as leadership or clients, off a member, to members that are not in ``stopping``.
 
         The caller repeats the call until the member has no such work left. If the run is interrupted, the current call

@@ -7,9 +7,8 @@ Ansible compiles each imported file of a collection in every run, so a driver's 
 uses it. The imports are statements, because Ansible reads those to decide which files a remote host gets.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Callable, Mapping
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING
 
 from .._model.options import DriverOptions, Topology
 from .ejabberd import options as ejabberd

@@ -15,12 +15,11 @@ A driver passes its rules to :class:`TableDriver` and implements three methods: 
 - A change is reported as ``Done`` only after the remaining members confirm it.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import NamedTuple
 
 from .._io.net import resolve_hosts
 from .._model.endpoints import try_parse_endpoint
@@ -34,7 +33,7 @@ from .._model.plan import PRUNE, Action, Stage
 from .._rules.tables.voting import VotingRules
 from .base import Driver, OutcomeCallback
 from .common.atomic import perform_action_and_report_outcome
-from .common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching, R, choose_trusted_report
+from .common.member_lists import ClusterSnapshot, Member, MemberReport, PortsAndHostsForMatching, choose_trusted_report
 from .common.peer_links import PeerLinks, PeerLinkTester
 from .common.polling import observe_until_settled, poll_until
 
@@ -74,7 +73,7 @@ class MembershipChange(NamedTuple):
     action: Action
     via: Node
     node: Node
-    member: Optional[Member]
+    member: Member | None
     members: Sequence[Member]
 
 
@@ -85,7 +84,7 @@ class RetryableRefusal(NamedTuple):
 
 
 @dataclass(frozen=True)
-class ClusterReading(Generic[R]):
+class ClusterReading[R: MemberReport]:
     """An observation, with the member list that changes start from and each responding node's endpoint and report."""
 
     observation: Observation
@@ -93,7 +92,7 @@ class ClusterReading(Generic[R]):
     responding: Mapping[str, tuple[Node, R]] = field(default_factory=dict)
 
 
-class BaseTableDriver(Driver, Generic[R]):
+class BaseTableDriver[R: MemberReport](Driver):
     """Reads members concurrently, and applies and verifies changes. ``R`` is the type of a member's report.
 
     A driver extends this class directly only if a node's name is its member id, so that no matching is needed.
@@ -108,7 +107,7 @@ class BaseTableDriver(Driver, Generic[R]):
     def __init__(self, rules: VotingRules, timeout: float) -> None:
         self._rules = rules
         self.timeout = timeout
-        self.table: Optional[MemberTable] = None
+        self.table: MemberTable | None = None
         self.desired: Mapping[str, Node] = {}
         self._members: Sequence[Member] = ()
         self._responding: Mapping[str, tuple[Node, R]] = {}
@@ -130,7 +129,7 @@ class BaseTableDriver(Driver, Generic[R]):
         """
         raise NotImplementedError
 
-    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+    def classify_change_error(self, error: Exception) -> Failed | RetryableRefusal | Unknown:
         """Classify an error that :meth:`apply_change` raised.
 
         Return ``Unknown`` unless the error proves that the change has not taken effect and never will.
@@ -180,7 +179,7 @@ class BaseTableDriver(Driver, Generic[R]):
         """Return True if a query of the node has timed out in this run. Such a node is not queried again."""
         return self.node_connection_id(node) in self._timed_out
 
-    def last_responding_endpoint(self, name: str) -> Optional[Node]:
+    def last_responding_endpoint(self, name: str) -> Node | None:
         """Return the address and port at which a member responded in the last observation, or None if it did not."""
         return self._responding[name][0] if name in self._responding else None
 
@@ -204,7 +203,7 @@ class BaseTableDriver(Driver, Generic[R]):
             self._peer_problems_seen |= problems
             await asyncio.sleep(_POLL_SECONDS)
 
-    async def _read_node(self, node: Node) -> Union[R, Unreachable]:
+    async def _read_node(self, node: Node) -> R | Unreachable:
         place = self.node_connection_id(node)
         if place in self._timed_out:
             return self._timed_out[place]
@@ -221,15 +220,15 @@ class BaseTableDriver(Driver, Generic[R]):
 
     async def read_nodes(
         self, desired: Sequence[Node], find_others: Callable[[Mapping[str, R]], Iterable[tuple[str, Node]]]
-    ) -> tuple[dict[str, R], dict[str, Unreachable], list[tuple[str, Node, Union[R, Unreachable]]]]:
+    ) -> tuple[dict[str, R], dict[str, Unreachable], list[tuple[str, Node, R | Unreachable]]]:
         """Read the desired nodes and the other members concurrently, so that their timeouts overlap.
 
         :param find_others: takes the desired nodes' reports so far, and yields a member id and an endpoint to query.
         :returns: the desired nodes' reports and failures by name, and each further id and endpoint with its reply.
         """
-        reads: dict[Hashable, asyncio.Future[Union[R, Unreachable]]] = {}
+        reads: dict[Hashable, asyncio.Future[R | Unreachable]] = {}
 
-        def read_endpoint_once(node: Node) -> asyncio.Future[Union[R, Unreachable]]:
+        def read_endpoint_once(node: Node) -> asyncio.Future[R | Unreachable]:
             place = self.node_connection_id(node)
             if place not in reads:
                 reads[place] = asyncio.ensure_future(self._read_node(node))
@@ -286,7 +285,7 @@ class BaseTableDriver(Driver, Generic[R]):
                 return Failed(problem.reason)
             await asyncio.sleep(_RETRY_POLL)
 
-    async def verify_change(self, step: MembershipChange) -> Optional[Outcome]:
+    async def verify_change(self, step: MembershipChange) -> Outcome | None:
         """Wait until all remaining members that respond show the change. Return ``Unknown`` if they do not."""
         name, is_removal = step.action.node, step.action.kind == PRUNE
         if step.member:
@@ -320,7 +319,7 @@ class BaseTableDriver(Driver, Generic[R]):
         )
 
 
-class TableDriver(BaseTableDriver[R]):
+class TableDriver[R: MemberReport](BaseTableDriver[R]):
     """Builds the member table of a cluster whose members have ids, by matching the desired nodes to the members.
 
     ``system``: the name of the clustered software in messages, such as etcd.
@@ -337,8 +336,8 @@ class TableDriver(BaseTableDriver[R]):
         self,
         rules: VotingRules,
         timeout: float,
-        lost: AbstractSet[str] = frozenset(),
-        choose_report: Callable[[Iterable[R]], Optional[R]] = choose_trusted_report,
+        lost: Set[str] = frozenset(),
+        choose_report: Callable[[Iterable[R]], R | None] = choose_trusted_report,
     ) -> None:
         super().__init__(rules, timeout)
         self._lost, self._choose_report = lost, choose_report
@@ -348,7 +347,7 @@ class TableDriver(BaseTableDriver[R]):
         super().start_run()
         self._link_tester.clear()
 
-    def read_peer_links(self, snapshot: ClusterSnapshot[R]) -> Optional[PeerLinks]:
+    def read_peer_links(self, snapshot: ClusterSnapshot[R]) -> PeerLinks | None:
         """Return the links between the members, or None if no link is down. No I/O."""
         return None
 
@@ -381,7 +380,7 @@ class TableDriver(BaseTableDriver[R]):
         reports, unreachable, further = await self.read_nodes(desired, partial(self._find_unread_members, desired))
         main, nodes = self._choose_report(reports.values()), self.desired
         explained = (self.explain_failed_query(nodes[name], why, reports) for name, why in unreachable.items())
-        unreachable = dict(zip(unreachable, await asyncio.gather(*explained))) if unreachable else {}
+        unreachable = dict(zip(unreachable, await asyncio.gather(*explained), strict=True)) if unreachable else {}
         if not main:
             found = self.explain_unusable_reports(reports)
             for name, one in reports.items():
@@ -459,7 +458,7 @@ def _is_change_partly_done(outcome: Outcome) -> bool:
     return isinstance(outcome, Pending) and outcome.is_partial
 
 
-def explain_unusable_report(own: R, reports: Mapping[str, R]) -> Unreachable:
+def explain_unusable_report[R: MemberReport](own: R, reports: Mapping[str, R]) -> Unreachable:
     """Explain a node's state when none of the reported member lists can be taken as correct."""
     others = [report for report in reports.values() if not report.blank]
     if own.blank:

@@ -7,9 +7,8 @@ The registry does not list this driver. Only a playbook can run tasks, so the ca
 :class:`TaskFileRunner`.
 """
 
-from __future__ import annotations
-
-from typing import Any, Callable, List, Mapping, Optional, Sequence, Tuple
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
 
 from .._model.nodes import Node
 from .._model.observation import Observation, Unreachable, View
@@ -47,7 +46,7 @@ class TaskDriver(Driver):
     def __init__(self, tasks: TaskFileRunner, rules: Rules) -> None:
         self._tasks = tasks
         self._rules = rules
-        self._last: Optional[Observation] = None
+        self._last: Observation | None = None
 
     def discard_cached_member_lists(self) -> None:
         """Discard the cached member lists, so that :meth:`settle` reads them again."""
@@ -136,7 +135,7 @@ def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence
     return Observation(found, {name: Unreachable(why) for name, why in problems.items() if name not in found})
 
 
-def _validate_name_lists(variable: str, value: Any) -> List[Tuple[str, Sequence[str]]]:
+def _validate_name_lists(variable: str, value: Any) -> list[tuple[str, Sequence[str]]]:
     if not isinstance(value, Mapping):
         raise ValueError(f"{variable} is not a dictionary that maps each queried member to a list of node names")
     for observer, peers in value.items():

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Encodes calls to ``rex``, a node's RPC server, and matches replies to the calls. No I/O."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Any, Callable, Optional, Sequence, Union
+from collections.abc import Callable, Sequence
+from typing import Any
 
 from .decoder import VERSION, decode_nested_term_at, decode_term_at
 from .encoder import encode_nested_term
@@ -49,7 +48,7 @@ class RemoteCall:
         self.encoded = encode_nested_term((Atom("call"), Atom(module), Atom(function), list(args), Atom("user")))
 
 
-CallResult = Union[Any, BadRpc]
+type CallResult = Any | BadRpc
 """The return value of a remote call, or a BadRpc (returned, not raised) if the call failed."""
 
 
@@ -159,7 +158,7 @@ def _parse_call_result(term: Any, call: RemoteCall, where: str) -> CallResult:
     return BadRpc(f"{call.text} failed on {where}", text, missing)
 
 
-def _classify_error(reason: Any) -> tuple[str, Optional[str]]:
+def _classify_error(reason: Any) -> tuple[str, str | None]:
     """Return the error type of a failed remote call and, if a function was undefined, that function's name.
 
     The rest of Erlang's error term is dropped, because it may contain secret arguments of the call.
@@ -175,7 +174,7 @@ def _classify_error(reason: Any) -> tuple[str, Optional[str]]:
     return _printable_atom(kind) if isinstance(kind, Atom) else "unknown error", missing
 
 
-def _function_at_top_of_stacktrace(stack: Any) -> Optional[str]:
+def _function_at_top_of_stacktrace(stack: Any) -> str | None:
     if not isinstance(stack, list) or not stack or not isinstance(stack[0], tuple) or len(stack[0]) < 3:
         return None
     module, function, args = stack[0][:3]

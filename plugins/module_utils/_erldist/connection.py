@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A connection to one Erlang node over the distribution protocol."""
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
-from typing import Any, Awaitable, Callable, Optional, Sequence, cast
+from typing import Any, cast
 
 from .._io.net import (
     Address,
@@ -61,7 +60,7 @@ class NodeConnection(asyncio.Protocol):
         cookie: str,
         own_name: str,
         first: Sequence[RemoteCall],
-        tls: Optional[TlsStream],
+        tls: TlsStream | None,
     ) -> None:
         self.name = name
         self.own_name = own_name
@@ -71,28 +70,28 @@ class NodeConnection(asyncio.Protocol):
         self._tls = tls
         self._handshake = Handshake(name, where, cookie, own_name, length_bytes=4 if tls else 2)
         self._ready: asyncio.Future[None] = self._loop.create_future()
-        self._calls: Optional[PendingCalls] = None
+        self._calls: PendingCalls | None = None
         self._first_batch = CallBatch(first, self._loop.create_future())
-        self._after_handshake: Optional[PendingCalls] = None
-        self._transport: Optional[asyncio.Transport] = None
+        self._after_handshake: PendingCalls | None = None
+        self._transport: asyncio.Transport | None = None
         self._buffer = bytearray()
         self._bytes_received = 0
-        self._close_reason: Optional[UnreachableError] = None
+        self._close_reason: UnreachableError | None = None
 
     @classmethod
     async def open(
         cls,
         name: str,
-        address: Optional[str] = None,
+        address: str | None = None,
         *,
         cookie: str,
         others: Sequence[str] = (),
-        port: Optional[int] = None,
+        port: int | None = None,
         epmd_port: int = 4369,
-        own_name: Optional[str] = None,
+        own_name: str | None = None,
         first: Sequence[RemoteCall] = (),
         dial: Dial = open_tcp_socket,
-        tls: Optional[TlsSettings] = None,
+        tls: TlsSettings | None = None,
         timeout: float,
     ) -> NodeConnection:
         """Connect to a member as a hidden node.
@@ -152,7 +151,7 @@ class NodeConnection(asyncio.Protocol):
         return self._handshake.peer_creation
 
     @property
-    def pid(self) -> Optional[Pid]:
+    def pid(self) -> Pid | None:
         """The process ID under which the member knows us, once the handshake is done."""
         return self._calls.pid if self._calls else None
 
@@ -229,7 +228,7 @@ class NodeConnection(asyncio.Protocol):
         else:
             self._transport.write(self._tls.start() if self._tls else self._handshake.start())
 
-    def connection_lost(self, exc: Optional[Exception]) -> None:
+    def connection_lost(self, exc: Exception | None) -> None:
         if self._calls:
             if not self.closed:
                 self.on_change()
@@ -289,7 +288,7 @@ class NodeConnection(asyncio.Protocol):
         if self._transport:
             self._transport.write(tls.pending_output())
 
-    def _next_frame(self) -> Optional[bytes]:
+    def _next_frame(self) -> bytes | None:
         """Remove the first frame from the received bytes and return it, or return None if it is incomplete."""
         header, limit = (4, MAX_BYTES) if self._calls else (self._handshake.length_bytes, Handshake.MAX_FRAME)
         size = int.from_bytes(self._buffer[:header], "big")
@@ -366,7 +365,7 @@ async def _connect_under_free_name(connect_as: Callable[[str], Awaitable[NodeCon
     is reported only if it happens twice.
     """
     names = draw_own_names(_NAMES_TO_TRY)
-    closed: Optional[UnreachableError] = None
+    closed: UnreachableError | None = None
     while True:
         try:
             return await connect_as(names.pop(0))
@@ -387,5 +386,5 @@ async def _check_still_listening(name: str, dial: Dial, target: Address, port: i
         (await dial(target, port, deadline)).close()
     except ConnectionRefusedError:
         raise ConnectionLost(evidence=f"{name} stopped during the handshake") from None
-    except (OSError, DeadlinePassed, UnreachableError):
+    except OSError, DeadlinePassed, UnreachableError:
         return

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decodes Erlang's external term format (``erl_ext_dist`` in the ERTS User's Guide), with size and depth limits."""
 
-from __future__ import annotations
-
 import math
 import struct
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from .terms import (
     MAX_ATOM_CHARACTERS,
@@ -178,7 +177,7 @@ class _TermParser:
     def read_map(self) -> Any:
         count = self.read_uint(4)
         items = self.read_terms(2 * count)
-        pairs = tuple(zip(items[::2], items[1::2]))
+        pairs = tuple(zip(items[::2], items[1::2], strict=True))
         # A sender can choose many keys with the same hash, unless they are of a type whose hashes Python salts.
         if count > _MAX_UNSALTED_KEYS and not set(map(type, items[::2])) <= {Atom, bytes}:
             return MapAsPairs(pairs)

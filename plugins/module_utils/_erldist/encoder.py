@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Encodes Erlang's external term format (``erl_ext_dist`` in the ERTS User's Guide) for OTP 25 and later."""
 
-from __future__ import annotations
-
 import math
 import struct
-from typing import Any, Callable, Collection, Iterable, Tuple
+from collections.abc import Callable, Collection, Iterable
+from typing import Any
 
 from .decoder import MAX_DEPTH, VERSION
 from .terms import (
@@ -43,7 +42,7 @@ def encode_nested_term(term: Any) -> bytes:
     """Encode a nested term, which has no version byte."""
     try:
         return _encode_term(term, MAX_DEPTH + 1)
-    except (struct.error, OverflowError):
+    except struct.error, OverflowError:
         raise TermError("a number is out of range for its field in Erlang's external term format") from None
 
 
@@ -108,7 +107,7 @@ _SIMPLE_ENCODERS: dict[type, Callable[[Any], bytes]] = {
     OpaqueTerm: lambda term: term.data,
 }
 
-_Parts = Tuple[bytes, Iterable[Any], bytes]
+type _Parts = tuple[bytes, Iterable[Any], bytes]
 """A compound term: the bytes before its items, the items, and the bytes after them."""
 
 

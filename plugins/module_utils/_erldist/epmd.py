@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A client for epmd, the Erlang port mapper ("EPMD Protocol" in ``erl_dist_protocol``, ERTS User's Guide)."""
 
-from __future__ import annotations
-
 import asyncio
 import re
-from typing import Callable, Optional, Sequence
+from collections.abc import Callable, Sequence
 
 from .._io.net import (
     Address,
@@ -107,7 +105,7 @@ def describe_names(registered: Sequence[tuple[str, int]]) -> str:
 
 async def _try_list_nodes(
     where: str, address: Address, epmd_port: int, deadline: float, dial: Dial
-) -> Optional[list[tuple[str, int]]]:
+) -> list[tuple[str, int]] | None:
     """Return the names and ports that epmd lists, or None if the query fails."""
     deadline = min(deadline, asyncio.get_running_loop().time() + _NAMES_HINT_TIMEOUT)
     try:
@@ -131,7 +129,7 @@ def _is_complete_port_response(response: bytes) -> bool:
     return len(response) >= extra_at + 2 + int.from_bytes(response[extra_at : extra_at + 2], "big")
 
 
-def _parse_port(response: bytes, name: bytes) -> Optional[int]:
+def _parse_port(response: bytes, name: bytes) -> int | None:
     if response[:2] != bytes((_PORT2_RESP, 0)) or not _is_complete_port_response(response):
         return None
     if response[10 : 12 + len(name)] != len(name).to_bytes(2, "big") + name:
@@ -139,7 +137,7 @@ def _parse_port(response: bytes, name: bytes) -> Optional[int]:
     return int.from_bytes(response[2:4], "big")
 
 
-def _parse_names(response: bytes) -> Optional[list[tuple[str, int]]]:
+def _parse_names(response: bytes) -> list[tuple[str, int]] | None:
     """Parse a NAMES response (epmd's port in four bytes, then one line per node). Return None if it is malformed."""
     if len(response) < 4:
         return None
@@ -161,7 +159,7 @@ async def _query_epmd(
     epmd_port: int,
     request: bytes,
     limit: int,
-    is_complete: Optional[Callable[[bytes], bool]],
+    is_complete: Callable[[bytes], bool] | None,
     deadline: float,
     dial: Dial,
 ) -> bytes:

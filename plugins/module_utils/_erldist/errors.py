@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Errors of the Erlang distribution client. Each message names the node, its address and the next step."""
 
-from __future__ import annotations
-
-from typing import Optional, Sequence
+from collections.abc import Sequence
 
 from .._model.errors import ClusterError, UnreachableError
 from .._model.findings import Code
@@ -93,7 +91,7 @@ class BadRpc(ClusterError):
     ``summary`` names the call and the node. ``reason`` adds the Erlang error.
     """
 
-    def __init__(self, summary: str, detail: str = "", missing: Optional[str] = None) -> None:
+    def __init__(self, summary: str, detail: str = "", missing: str | None = None) -> None:
         self.summary = summary
         self.reason = f"{summary}: {detail}" if detail else summary
         self.missing = missing

@@ -8,8 +8,6 @@ PUBLISHED the peer does not announce us to other nodes. The flags DIST_HDR_ATOM_
 so every message arrives in one piece.
 """
 
-from __future__ import annotations
-
 import enum
 import hashlib
 import hmac
@@ -122,7 +120,7 @@ class Handshake:
         """
         try:
             return self._step(frame)
-        except (struct.error, UnicodeDecodeError):
+        except struct.error, UnicodeDecodeError:
             raise self._protocol_error("a truncated frame") from None
 
     def error_for_early_close(self) -> UnreachableError:

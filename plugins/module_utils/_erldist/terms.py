@@ -7,8 +7,6 @@ Integers, floats, tuples, lists, ``bytes`` (binaries) and dicts (maps) are used 
 since it could mean an atom, a binary or a list: use ``Atom(text)``, ``text.encode()`` or ``charlist(text)``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -7,8 +7,6 @@ asyncio's own TLS support is not used, because it would add a second deadline an
 hide the peer's alerts.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ssl
 

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The AWX job in which a run takes place, and how messages name it and its templates."""
 
-from __future__ import annotations
-
 import json
 import os
-from typing import Any, Mapping, NamedTuple, Optional
+from collections.abc import Mapping
+from typing import Any, NamedTuple
 
 NAME_PREFIX = "AWX job "
 TEMPLATES_VARIABLE = "__schedule_awx_templates"
@@ -28,7 +27,7 @@ class AwxJob(NamedTuple):
     is_scheduled: bool = True
     user: str = ""
     template: str = ""
-    templates: Optional[Mapping[str, str]] = None
+    templates: Mapping[str, str] | None = None
     workflow: str = ""
 
     @property
@@ -70,7 +69,7 @@ def export_awx_launch(variables: Mapping[str, Any]) -> None:
     os.environ[_LAUNCH_VARIABLE] = json.dumps(launch, default=str)
 
 
-def current_awx_job() -> Optional[AwxJob]:
+def current_awx_job() -> AwxJob | None:
     """Return the job that runs this process, or None outside AWX."""
     variables = os.environ
     if not (variables.get("JOB_ID") and (variables.get("AWX_HOST") or variables.get("AWX_PRIVATE_DATA_DIR"))):

@@ -6,14 +6,12 @@
 Only names, addresses, states and reasons are logged. Options and node attributes may hold secrets and are left out.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections import deque
+from collections.abc import Callable, Generator, Iterable
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Callable, Iterable, Iterator, Optional
 
 from .._model.nodes import Discovery
 
@@ -48,7 +46,7 @@ class CapturedLog:
         return [*([f"{self._topology}: {dropped} earlier lines were dropped"] if dropped else []), *self._lines]
 
 
-_captured: ContextVar[Optional[CapturedLog]] = ContextVar("captured", default=None)
+_captured: ContextVar[CapturedLog | None] = ContextVar("captured", default=None)
 
 
 class _CaptureHandler(logging.Handler):
@@ -66,7 +64,7 @@ _core_logger.propagate = False  # the root logger would write unmasked lines to 
 
 
 @contextmanager
-def capture_log(topology: str, mask: Callable[[str], str]) -> Iterator[CapturedLog]:
+def capture_log(topology: str, mask: Callable[[str], str]) -> Generator[CapturedLog]:
     """Capture the debug log lines of the current thread and its asyncio tasks."""
     _core_logger.setLevel(logging.DEBUG)
     captured = CapturedLog(topology, mask)
@@ -78,7 +76,7 @@ def capture_log(topology: str, mask: Callable[[str], str]) -> Iterator[CapturedL
 
 
 @contextmanager
-def log_duration(call: str) -> Iterator[None]:
+def log_duration(call: str) -> Generator[None]:
     """Log how long a call took, and the type of the exception that ended it, if any."""
     start = time.monotonic()
     try:

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads from git which commit last changed the files that hold a node list."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess
-from typing import Callable, Optional, Sequence
+from collections.abc import Callable, Sequence
 
 from .._model.revision import REFUSED, Commit, Revision
 
@@ -22,7 +20,7 @@ _IGNORED_WITHOUT_NODES = re.compile(r"!! (.*/)?(group_vars|host_vars|__pycache__
 """A line of ``git status`` for an ignored file that lists no host, such as a secret that a CI job has written."""
 
 
-def read_revision(paths: Sequence[str]) -> Optional[Revision]:
+def read_revision(paths: Sequence[str]) -> Revision | None:
     """Return the revision of these cluster files and inventories, or None unless git tracks them.
 
     The revision is the last commit or merge that changed them or their variables, so other commits leave it as it is.
@@ -51,7 +49,7 @@ def read_revision(paths: Sequence[str]) -> Optional[Revision]:
         return _compare_with_branches(git, _read_history(git, with_variables, is_edited), files)
     except subprocess.CalledProcessError as error:
         return REFUSED if b"safe.directory" in error.stderr else None
-    except (OSError, ValueError, LookupError, subprocess.SubprocessError):
+    except OSError, ValueError, LookupError, subprocess.SubprocessError:
         return None
 
 

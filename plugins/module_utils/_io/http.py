@@ -7,19 +7,16 @@ A socket timeout does not limit a DNS lookup, a handshake, or a server that tric
 no interrupt. Requests therefore run in a thread, and a caller that stops waiting shuts down their socket.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import http.client
 import socket
 import threading
+from collections.abc import Callable
 from concurrent.futures import Future, wait
-from typing import Any, Callable, Optional, TypeVar
+from typing import Any
 
 from .threads import WorkerThread
-
-T = TypeVar("T")
 
 TIMEOUT_ERRORS = (TimeoutError, socket.timeout)
 """These are two classes before Python 3.10."""
@@ -38,16 +35,16 @@ class HttpChannel:
         self.resources = contextlib.ExitStack()
         self._worker = WorkerThread()
         self._lock = threading.RLock()
-        self._socket: Optional[socket.socket] = None
-        self._closed: Optional[Future[None]] = None
+        self._socket: socket.socket | None = None
+        self._closed: Future[None] | None = None
 
-    def run(self, seconds: float, work: Callable[[], T]) -> T:
+    def run[T](self, seconds: float, work: Callable[[], T]) -> T:
         """Run ``work`` in the channel's thread and return its result, or raise TimeoutError after ``seconds``."""
         future = self._submit(work)
         wait([future], seconds)
         return _result_or_timeout(future)
 
-    async def run_async(self, seconds: Optional[float], work: Callable[[], T]) -> T:
+    async def run_async[T](self, seconds: float | None, work: Callable[[], T]) -> T:
         """Like :meth:`run`, without blocking the event loop. None means no time limit."""
         future = self._submit(work)
         await _wait_async(future, seconds)
@@ -88,7 +85,7 @@ class HttpChannel:
         if self._closed:
             await _wait_async(self._closed, seconds)
 
-    def _submit(self, work: Callable[[], T]) -> Future[T]:
+    def _submit[T](self, work: Callable[[], T]) -> Future[T]:
         with self._lock:
             if self._closed:
                 raise TimeoutError  # the work would never run
@@ -136,13 +133,13 @@ def _duplicate_with_keepalive(sock: socket.socket) -> socket.socket:
     return socket.fromfd(sock.fileno(), sock.family, sock.type)
 
 
-def _result_or_timeout(future: Future[T]) -> T:
+def _result_or_timeout[T](future: Future[T]) -> T:
     if not future.done():
         raise TimeoutError
     return future.result()
 
 
-async def _wait_async(future: Future[Any], seconds: Optional[float]) -> None:
+async def _wait_async(future: Future[Any], seconds: float | None) -> None:
     loop, over = asyncio.get_running_loop(), asyncio.Event()
 
     def notify_loop(_future: object) -> None:

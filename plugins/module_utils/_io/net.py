@@ -6,21 +6,18 @@
 Deadlines are times on the clock of the running event loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os
 import socket
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any, Awaitable, Callable, Iterable, Iterator, Optional, Sequence, TypeVar
+from typing import Any
 
 from .._model.errors import UnreachableError
 from .._model.findings import Code
 from .._model.stages import explain_network_failure
 from .threads import to_thread
-
-E = TypeVar("E", bound=UnreachableError)
 
 
 class DeadlinePassed(Exception):
@@ -76,7 +73,9 @@ async def resolve_host(host: str, deadline: float, error: type[UnreachableError]
         raise error(evidence=evidence, code=Code.NAME_NOT_RESOLVED, remedy=remedy) from None
 
 
-def build_connect_error(kind: type[E], subject: str, error: Exception, is_host_up: bool = False) -> E:
+def build_connect_error[E: UnreachableError](
+    kind: type[E], subject: str, error: Exception, is_host_up: bool = False
+) -> E:
     """Return the error for a TCP connection that could not be opened, with the stage that failed.
 
     :param subject: the start of the evidence, which has the address and the port.
@@ -123,18 +122,18 @@ def split_deadline_among_addresses(addresses: Sequence[Address], deadline: float
         yield address, now() + (deadline - now()) / (len(addresses) - index)
 
 
-def parse_ip_literal(host: str) -> Optional[Address]:
+def parse_ip_literal(host: str) -> Address | None:
     """Parse ``host`` as an IP address; return None if it is a host name."""
     try:
         socket.inet_pton(socket.AF_INET, host)
         return Address(socket.AF_INET, host)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         pass
     if ":" not in host:
         return None
     try:
         return _getaddrinfo(host, socket.AI_NUMERICHOST)[0]
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 
@@ -150,7 +149,7 @@ def _resolve_blocking(host: str) -> list[Address]:
         raise OSError("it is not a host name") from None
 
 
-Dial = Callable[[Address, int, float], Awaitable[socket.socket]]
+type Dial = Callable[[Address, int, float], Awaitable[socket.socket]]
 """The type of :func:`open_tcp_socket`, for transports that reach members in another way."""
 
 

@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests a TCP port, and reads the certificate that it presents. No request and no credentials are sent."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket
 import ssl
-from datetime import datetime, timezone
-from typing import NamedTuple, Optional
+from datetime import UTC, datetime
+from typing import NamedTuple
 
 from .._model.findings import Code
 from .net import DeadlinePassed, await_with_deadline, classify_connect_error, open_tcp_socket, parse_ip_literal
@@ -31,7 +29,7 @@ class Certificate(NamedTuple):
     """
 
     issuer: str
-    issuer_key: Optional[bytes]
+    issuer_key: bytes | None
     is_self_signed: bool
     hosts: tuple[str, ...]
     expires: datetime
@@ -40,9 +38,9 @@ class Certificate(NamedTuple):
 class PortProbe(NamedTuple):
     """``failure``: why the TCP connection failed. ``is_tls``: whether the port speaks TLS, or None if unknown."""
 
-    failure: Optional[Code] = None
-    is_tls: Optional[bool] = None
-    certificate: Optional[Certificate] = None
+    failure: Code | None = None
+    is_tls: bool | None = None
+    certificate: Certificate | None = None
 
 
 async def probe_port(ip: str, port: int, with_handshake: bool) -> PortProbe:
@@ -61,7 +59,7 @@ async def probe_port(ip: str, port: int, with_handshake: bool) -> PortProbe:
     return PortProbe(None, is_tls, _parse_certificate(der or _find_plain_certificate(bytes(received))))
 
 
-async def _shake_hands(sock: socket.socket, received: bytearray) -> Optional[bytes]:
+async def _shake_hands(sock: socket.socket, received: bytearray) -> bytes | None:
     """Return the server's certificate in DER form, and add all that the server sends to ``received``."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
@@ -94,7 +92,7 @@ def _find_plain_certificate(records: bytes) -> bytes:
     return messages[10 : 10 + int.from_bytes(messages[7:10], "big")]
 
 
-def _parse_certificate(der: bytes) -> Optional[Certificate]:
+def _parse_certificate(der: bytes) -> Certificate | None:
     try:
         from cryptography import x509
     except ImportError:  # the port is then described without its certificate
@@ -103,7 +101,7 @@ def _parse_certificate(der: bytes) -> Optional[Certificate]:
         found = x509.load_der_x509_certificate(der)
         extensions = {type(one.value): one.value for one in found.extensions}
         issuer, is_self_signed = found.issuer.rfc4514_string(), found.issuer == found.subject
-    except (ValueError, TypeError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+    except ValueError, TypeError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType:
         return None
     names = extensions.get(x509.SubjectAlternativeName, ())
     return Certificate(
@@ -112,5 +110,5 @@ def _parse_certificate(der: bytes) -> Optional[Certificate]:
         is_self_signed,
         tuple(make_printable(str(one.value)) for one in names if isinstance(one, (x509.DNSName, x509.IPAddress))),
         # not_valid_after_utc is new in cryptography 42.
-        getattr(found, "not_valid_after_utc", None) or found.not_valid_after.replace(tzinfo=timezone.utc),
+        getattr(found, "not_valid_after_utc", None) or found.not_valid_after.replace(tzinfo=UTC),
     )

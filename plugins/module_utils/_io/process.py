@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs a command with a timeout. The command's process group is killed on timeout, or if this process is killed."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os
 import signal
 import subprocess
-from typing import Mapping, NamedTuple, Optional, Sequence, cast
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple, cast
 
 from .._model.errors import UnreachableError
 from .._model.findings import Code
@@ -45,7 +44,7 @@ class FinishedCommand(NamedTuple):
 
     stdout: bytes
     stderr: bytes
-    failure: Optional[str]
+    failure: str | None
     is_stderr_cut: bool
 
 
@@ -65,8 +64,8 @@ async def run_to_exit(
     label: str,
     argv: Sequence[str],
     timeout: float,
-    directory: Optional[str] = None,
-    environment: Optional[Mapping[str, str]] = None,
+    directory: str | None = None,
+    environment: Mapping[str, str] | None = None,
     max_output: int = MAX_OUTPUT_BYTES,
     stdin: bytes = b"",
 ) -> FinishedCommand:
@@ -88,7 +87,7 @@ async def run_to_exit(
             raise CommandError(f"{label} could not be started: {reason}") from None
         try:
             await asyncio.wait_for(command.ended, timeout)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             raise CommandTimeoutError(f"{label} {command.describe_timeout()} within {timeout:g} s") from None
         finally:
             await command.close()
@@ -138,7 +137,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
         self._stderr = bytearray()
         self._exited = loop.create_future()
         self._is_complete = False
-        self._transport: Optional[asyncio.SubprocessTransport] = None
+        self._transport: asyncio.SubprocessTransport | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.SubprocessTransport, transport)
@@ -156,7 +155,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
             if self.exceeds_output_limit():
                 self._mark_ended()
 
-    def connection_lost(self, exc: Optional[Exception]) -> None:
+    def connection_lost(self, exc: Exception | None) -> None:
         """Called once the process is gone and both of its pipes are closed."""
         self._is_complete = True
         self._mark_ended()
@@ -198,7 +197,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
 
 
 async def _start_command(
-    command: _RunningCommand, argv: Sequence[str], directory: Optional[str], environment: Optional[Mapping[str, str]]
+    command: _RunningCommand, argv: Sequence[str], directory: str | None, environment: Mapping[str, str] | None
 ) -> _RunningCommand:
     """Start a command in a new session.
 
@@ -231,12 +230,12 @@ def _signal_name(number: int) -> str:
         return f"signal {number}"
 
 
-def is_process_running(pid: int) -> Optional[bool]:
+def is_process_running(pid: int) -> bool | None:
     """Return whether this host has a process with that ID, or None if this user may not signal the process."""
     try:
         os.kill(pid, 0)
     except PermissionError:
         return None
-    except (OSError, OverflowError):
+    except OSError, OverflowError:
         return False
     return True

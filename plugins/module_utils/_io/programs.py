@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks and finds a program that the user names in an option ``argv``, and makes its messages safe to show."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
-from typing import Any, Optional
+from typing import Any
 
 from .._model.errors import OptionError
 from .._model.options import Option
@@ -36,7 +34,7 @@ ARGV = Option("raw", required=True, check=_check_argv)
 """The type is raw because the entries of a list option are split at commas."""
 
 
-def find_program(option: str, program: str, directory: Optional[str]) -> str:
+def find_program(option: str, program: str, directory: str | None) -> str:
     """Return the absolute path of the program. As in a shell, a name without a slash is searched on PATH only.
 
     :raises OptionError: the program is missing or not executable.

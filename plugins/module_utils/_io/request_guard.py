@@ -6,14 +6,12 @@
 Each protocol calls :func:`check_request_allowed` just before it sends a request.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Callable, Iterator, Optional
 
-_guard: ContextVar[Optional[Callable[[], None]]] = ContextVar("request_guard", default=None)
-request_listener: ContextVar[Optional[Callable[[], None]]] = ContextVar("request_listener", default=None)
+_guard: ContextVar[Callable[[], None] | None] = ContextVar("request_guard", default=None)
+request_listener: ContextVar[Callable[[], None] | None] = ContextVar("request_listener", default=None)
 """Called before each request. A run that sends requests does not hang, however long it takes."""
 
 
@@ -22,7 +20,7 @@ class RequestBlockedError(Exception):
 
 
 @contextmanager
-def guard_requests(check: Callable[[], None]) -> Iterator[None]:
+def guard_requests(check: Callable[[], None]) -> Generator[None]:
     """Call ``check`` before each request of the current task and of the tasks that it starts."""
     token = _guard.set(check)
     try:

@@ -7,8 +7,6 @@ Ansible's own masking is not enough: from ansible-core 2.22, it covers printed o
 or a file that the collection writes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 from typing import Any

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A registry of objects, such as connections and caches, that all topologies in one process share."""
 
-from __future__ import annotations
-
+from collections.abc import Generator
 from contextlib import contextmanager
-from typing import Any, Iterator, Optional, Protocol, TypeVar
+from typing import Any, Protocol
 
 
 class ThreadSafeResource(Protocol):
@@ -18,18 +17,15 @@ class ThreadSafeResource(Protocol):
     def close(self) -> None: ...
 
 
-T = TypeVar("T", bound=ThreadSafeResource)
-
-
 class _SharedInstances:
-    shared: Optional[dict[type, Any]] = None
+    shared: dict[type, Any] | None = None
 
 
 _registry = _SharedInstances()
 
 
 @contextmanager
-def share_instances() -> Iterator[None]:
+def share_instances() -> Generator[None]:
     """Enable :func:`get_shared_instance` for all threads within a ``with`` block, then close the shared objects."""
     instances = _registry.shared = {}
     try:
@@ -40,7 +36,7 @@ def share_instances() -> Iterator[None]:
             instance.close()
 
 
-def get_shared_instance(kind: type[T]) -> Optional[T]:
+def get_shared_instance[T: ThreadSafeResource](kind: type[T]) -> T | None:
     """Return the shared instance of a class, or None outside :func:`share_instances`."""
     instances = _registry.shared
     # setdefault is atomic, so concurrent threads get the same instance.

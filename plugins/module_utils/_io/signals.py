@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Signal handling: a signal cancels the active runs, and each run still returns its result."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import threading
 import time
+from collections.abc import Callable, Generator
 from contextlib import contextmanager, suppress
-from typing import Any, Callable, Iterator
+from typing import Any
 
 SIGNALS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 """The signals that end a run."""
@@ -32,7 +31,7 @@ _thread_runs = _RunsInWorkerThreads()
 
 
 @contextmanager
-def cancel_on_signal(task: asyncio.Task[Any]) -> Iterator[None]:
+def cancel_on_signal(task: asyncio.Task[Any]) -> Generator[None]:
     """Cancel the task when a signal arrives.
 
     Only the main thread receives signals, so in other threads this works only inside :func:`cancel_threads_on_signal`.
@@ -53,7 +52,7 @@ def cancel_on_signal(task: asyncio.Task[Any]) -> Iterator[None]:
 
 
 @contextmanager
-def cancel_threads_on_signal() -> Iterator[Callable[[], bool]]:
+def cancel_threads_on_signal() -> Generator[Callable[[], bool]]:
     """Cancel the runs in all threads when a signal arrives, including runs that are about to start.
 
     :returns: a function that returns True once a signal has arrived.

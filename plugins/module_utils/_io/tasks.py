@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs coroutines that belong together."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Any, Coroutine, Iterable
+from collections.abc import Coroutine, Iterable
+from typing import Any
 
 
 async def run_until_first_error(watches: Iterable[Coroutine[Any, Any, None]]) -> None:

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decodes untrusted text and makes it safe to show in a message."""
 
-from __future__ import annotations
-
 import json
 import re
-from typing import Iterable
+from collections.abc import Iterable
 
 from .secrets import MASK, mask_tracked_secrets
 

@@ -3,18 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs blocking work in threads that never delay the exit of the process."""
 
-from __future__ import annotations
-
 import asyncio
 import queue
 import threading
+from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Any, Callable, Optional, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-def start_daemon_thread(function: Callable[[], T]) -> Future[T]:
+def start_daemon_thread[T](function: Callable[[], T]) -> Future[T]:
     """Run ``function`` in a daemon thread and return its future.
 
     Unlike an executor's thread, a daemon thread delays neither the end of an event loop nor process exit, so an
@@ -30,10 +27,10 @@ class WorkerThread:
     """A daemon thread that runs jobs in order. Starting a thread for each job would cost as much as an HTTP request."""
 
     def __init__(self) -> None:
-        self._jobs: queue.SimpleQueue[Optional[tuple[Future[Any], Callable[[], Any]]]] = queue.SimpleQueue()
+        self._jobs: queue.SimpleQueue[tuple[Future[Any], Callable[[], Any]] | None] = queue.SimpleQueue()
         threading.Thread(target=self._run_jobs, daemon=True).start()
 
-    def submit(self, function: Callable[[], T]) -> Future[T]:
+    def submit[T](self, function: Callable[[], T]) -> Future[T]:
         future: Future[T] = Future()
         self._jobs.put((future, function))
         return future
@@ -55,7 +52,7 @@ def _run_and_resolve_future(future: Future[Any], function: Callable[[], Any]) ->
         future.set_exception(error)
 
 
-def to_thread(function: Callable[[], T]) -> asyncio.Future[T]:
+def to_thread[T](function: Callable[[], T]) -> asyncio.Future[T]:
     """Run ``function`` in a daemon thread and return an awaitable future.
 
     The event loop's own executor has few threads and is joined at shutdown, so a stuck call would delay other work and

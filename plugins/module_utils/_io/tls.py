@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The TLS settings of a driver, and the check of the host names in a member's certificate."""
 
-from __future__ import annotations
-
 import ssl
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Mapping, Optional, Sequence
+from typing import Any
 
 from .._model.addresses import canonical_ip
 
@@ -26,7 +25,7 @@ class TlsSettings:
     has_certificate: bool
 
 
-def describe_host_mismatch(certificate: Optional[Mapping[str, Any]], hosts: Sequence[str]) -> Optional[str]:
+def describe_host_mismatch(certificate: Mapping[str, Any] | None, hosts: Sequence[str]) -> str | None:
     """Return an error message unless the certificate is valid for one of the hosts."""
     valid_for = certificate_hosts(certificate or {})
     if any(matches_host(valid_for, host) for host in hosts):

@@ -3,14 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Explains a failed TLS connection to a member, and names the key of ``driver_config.tls`` to change."""
 
-from __future__ import annotations
-
 import socket
 import ssl
-from typing import Optional
 
+from .._model.errors import UnreachableError
 from .._model.findings import Code
-from .net import E
 from .threads import to_thread
 from .tls import TlsSettings
 
@@ -36,7 +33,7 @@ _PROBE_TIMEOUT = 1.0
 """Seconds for each step of the handshake that tests why a server closed a connection."""
 
 
-def build_tls_error(kind: type[E], where: str, error: ssl.SSLError, tls: TlsSettings) -> E:
+def build_tls_error[E: UnreachableError](kind: type[E], where: str, error: ssl.SSLError, tls: TlsSettings) -> E:
     """Return the error for a failed TLS handshake with the server at ``where``."""
     cause, reason = "", _reason(error)
     alert = reason.partition("ALERT_")[2]
@@ -55,9 +52,9 @@ def build_tls_error(kind: type[E], where: str, error: ssl.SSLError, tls: TlsSett
     return kind(cause, code=Code.TLS_FAILED, evidence=evidence, remedy=remedy)
 
 
-async def find_tls_cause(
-    kind: type[E], where: str, host: str, address: tuple[str, int], tls: Optional[TlsSettings]
-) -> Optional[E]:
+async def find_tls_cause[E: UnreachableError](
+    kind: type[E], where: str, host: str, address: tuple[str, int], tls: TlsSettings | None
+) -> E | None:
     """Test whether TLS is why a server closed a connection without a reply. Return None if nothing shows that.
 
     The test is a handshake without a request. A server that closes with a request unread resets the connection, and its
@@ -73,14 +70,14 @@ async def find_tls_cause(
             return None
         if tls:
             return build_tls_error(kind, where, error, tls)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     if tls:
         return None
     return kind(code=Code.TLS_FAILED, evidence=f"{where} requires TLS", remedy="set driver_config.tls")
 
 
-def _shake_hands(host: str, address: tuple[str, int], tls: Optional[TlsSettings]) -> None:
+def _shake_hands(host: str, address: tuple[str, int], tls: TlsSettings | None) -> None:
     context = tls.context if tls else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     if not tls:  # nothing is sent, and only the protocol matters
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE

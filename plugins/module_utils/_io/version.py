@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The version of the collection, which only galaxy.yml defines."""
 
-from __future__ import annotations
-
 import json
 import re
 from contextlib import suppress

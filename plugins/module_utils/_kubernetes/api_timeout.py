@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The timeout of requests for state and for Events. It is not a topology's option, because topologies share them."""
 
-from __future__ import annotations
-
 import os
 
 from .._model.errors import ClusterError

@@ -17,13 +17,12 @@ Environment variables never redirect a topology to another API server. If the to
 for credentials apply. If it sets ``kubeconfig``, none apply.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import ssl
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
@@ -85,7 +84,7 @@ class ApiConnection:
     host: str
     namespace: str
     configuration: Any = field(repr=False)
-    tls: Optional[ssl.SSLContext]
+    tls: ssl.SSLContext | None
     pool: Any
     headers: tuple[tuple[str, str], ...] = field(repr=False)
     secrets: tuple[str, ...] = field(repr=False)
@@ -240,7 +239,7 @@ def _load_settings(options: Mapping[str, Any]) -> LoadedConfig:
     return LoadedConfig(configuration, namespace, ())
 
 
-def _kubeconfig_source(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
+def _kubeconfig_source(options: Mapping[str, Any]) -> KubeconfigSource | None:
     """Return the kubeconfig files to read, or None if ``host`` or the pod's service account is used instead."""
     if options["host"] and (options["api_key"] or not (options["kubeconfig"] or options["context"])):
         return None
@@ -288,7 +287,7 @@ def _validate_host(host: str) -> str:
 
 
 def _authorization_header(configuration: Any) -> dict[str, str]:
-    setting: Optional[Mapping[str, Any]] = configuration.auth_settings().get("BearerToken")
+    setting: Mapping[str, Any] | None = configuration.auth_settings().get("BearerToken")
     if not setting:
         return {}
     value = setting["value"].strip()

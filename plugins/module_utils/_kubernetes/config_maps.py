@@ -6,15 +6,14 @@
 https://kubernetes.io/docs/reference/using-api/api-concepts/#updates-to-existing-resources
 """
 
-from __future__ import annotations
-
 import json
 import threading
 import time
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from email.utils import parsedate_to_datetime
 from functools import partial
-from typing import Any, Callable, Dict, Mapping, Optional
+from typing import Any
 from urllib.parse import urlencode
 
 from .._io.http import HttpChannel
@@ -25,7 +24,7 @@ from .diagnostics import http_error_advice, status_message
 from .list_requests import ApiError, ApiResponse, check_list_deadline, send_with_retries, translate_request_errors
 from .names import FIELD_MANAGER
 
-ConfigMap = Dict[str, Any]
+type ConfigMap = dict[str, Any]
 
 _MAX_CONNECTIONS = 8
 _CONNECTION_LIFETIME = 60.0
@@ -53,19 +52,19 @@ class ConfigMapClient:
         self._connect = connect
         self._lock = threading.Lock()
         self._slots = threading.Semaphore(_MAX_CONNECTIONS)
-        self._connection: Optional[ApiConnection] = None
+        self._connection: ApiConnection | None = None
         self._connected_at = 0.0
-        self._clock_offset: Optional[float] = None
-        self._timed_out: Optional[tuple[float, str]] = None
+        self._clock_offset: float | None = None
+        self._timed_out: tuple[float, str] | None = None
 
-    def server_time(self) -> Optional[float]:
+    def server_time(self) -> float | None:
         """Return the API server's Unix time, which is up to a second behind, or None before the first response."""
         return None if self._clock_offset is None else time.monotonic() + self._clock_offset
 
-    def get(self, name: str) -> Optional[ConfigMap]:
+    def get(self, name: str) -> ConfigMap | None:
         return self._request("get", "GET", f"/{name}")
 
-    def list(self, label_selector: str) -> Dict[str, ConfigMap]:
+    def list(self, label_selector: str) -> dict[str, ConfigMap]:
         """Return the matching objects by name."""
         found, query = {}, {"labelSelector": label_selector, "limit": str(_PAGE_SIZE)}
         what, started = f"list configmaps in namespace {self.namespace!r}", time.monotonic()
@@ -97,7 +96,7 @@ class ConfigMapClient:
         if self._connection:
             self._connection.pool.clear()
 
-    def _request(self, verb: str, method: str, suffix: str, body: Optional[bytes] = None) -> Optional[ConfigMap]:
+    def _request(self, verb: str, method: str, suffix: str, body: bytes | None = None) -> ConfigMap | None:
         """Return the decoded response, or None if the named object does not exist."""
         what = f"{verb} configmaps in namespace {self.namespace!r}"
         connection, timeout = self._get_connection(), api_timeout()
@@ -146,14 +145,14 @@ class ConfigMapClient:
     def _read_clock(self, headers: Mapping[str, str], what: str) -> None:
         try:
             offset = parsedate_to_datetime(headers["Date"]).timestamp() - time.monotonic()
-        except (KeyError, TypeError, ValueError):
+        except KeyError, TypeError, ValueError:
             problem = f"{what}: the response has no valid Date header. Check the proxies on the way"
             raise ApiError(problem, 200) from None
         if self._clock_offset is None or abs(offset - self._clock_offset) > _MAX_CLOCK_ERROR:
             self._clock_offset = offset
 
 
-def _send(connection: ApiConnection, method: str, url: str, body: Optional[bytes], timeout: float) -> ApiResponse:
+def _send(connection: ApiConnection, method: str, url: str, body: bytes | None, timeout: float) -> ApiResponse:
     """Send a request, and repeat it once if an idle connection was dropped.
 
     A write can be repeated safely: if the first attempt took effect, the second one causes a conflict.
@@ -176,6 +175,6 @@ def _send(connection: ApiConnection, method: str, url: str, body: Optional[bytes
 def _decode_object(body: bytes) -> ConfigMap:
     try:
         content = json.loads(body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return content if isinstance(content, dict) else {}

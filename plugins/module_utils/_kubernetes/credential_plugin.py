@@ -9,8 +9,6 @@ The plugin runs as it does under kubectl 1.32 without a terminal: in the current
 standard output holds the credential and is never shown. Its standard error is used to explain a failure.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os
@@ -21,9 +19,11 @@ import signal
 import subprocess
 import threading
 import time
+from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from concurrent.futures import Future
 from datetime import datetime
-from typing import Any, Callable, Collection, Hashable, Mapping, NamedTuple, Optional, Sequence
+from itertools import pairwise
+from typing import Any, NamedTuple
 
 from .._io.sharing import get_shared_instance
 from .._io.text import mask_credentials, skip_traceback, truncate_to_one_line
@@ -50,7 +50,7 @@ class _CredentialPluginError(Exception):
 class _PluginOutput(NamedTuple):
     """The result of a credential plugin's process. ``code`` is the exit code, or None after a timeout."""
 
-    code: Optional[int]
+    code: int | None
     stdout: bytes
     stderr: bytes
 
@@ -115,11 +115,11 @@ def _secret_values(environment: Mapping[str, str], arguments: Sequence[str]) -> 
     """Return the values of the environment variables and arguments whose names suggest a secret."""
     named_values = list(environment.items())
     named_values += [(name, value) for name, _equals, value in (argument.partition("=") for argument in arguments)]
-    named_values += [(name, value) for name, value in zip(arguments, arguments[1:]) if "=" not in name]
+    named_values += [(name, value) for name, value in pairwise(arguments) if "=" not in name]
     return [value for name, value in named_values if value and _SECRET_NAME.search(name) and not os.path.exists(value)]
 
 
-def _build_exec_info_json(version: str, cluster: Optional[Mapping[str, Any]]) -> str:
+def _build_exec_info_json(version: str, cluster: Mapping[str, Any] | None) -> str:
     spec: dict[str, Any] = {"interactive": False}
     if cluster is not None:
         spec["cluster"] = {key: cluster[key] for key in _CLUSTER_INFO_KEYS if key in cluster}
@@ -136,7 +136,7 @@ def _exec_extension_config(extensions: Any) -> Any:
     return None
 
 
-def _read_ca_data(cluster: Mapping[str, Any]) -> Optional[str]:
+def _read_ca_data(cluster: Mapping[str, Any]) -> str | None:
     data, path = cluster.get("certificate-authority-data"), cluster.get("certificate-authority")
     if data or not path:
         return data
@@ -236,7 +236,7 @@ def _parse_status(command: str, printed: str, version: str, reason: str) -> Mapp
     try:
         answer: Any = json.loads(printed) if len(printed) <= _MAX_BYTES else None
         status, printed_version = answer["status"], answer["apiVersion"]
-    except (ValueError, RecursionError, KeyError, TypeError):
+    except ValueError, RecursionError, KeyError, TypeError:
         status, printed_version = None, version
     if not isinstance(status, dict):
         raise _CredentialPluginError(f"{command!r} printed no ExecCredential{reason}")
@@ -281,7 +281,7 @@ class _PluginRun(NamedTuple):
     answer: Future[Credentials]
 
     @property
-    def token(self) -> Optional[str]:
+    def token(self) -> str | None:
         """The token that the credential plugin returned, for reuse by other topologies.
 
         None if the plugin is still running, failed or returned a client certificate. Certificates are not reused,

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds troubleshooting advice for errors from the API server or a proxy, and for connection failures."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import re
-from datetime import datetime, timezone
-from typing import Any, Mapping, Optional
+from collections.abc import Mapping
+from datetime import UTC, datetime
+from typing import Any
 from urllib.parse import urlsplit
 
 from .._io.secrets import mask
@@ -30,7 +29,7 @@ _CLIENT_CERTIFICATE_ALERT = re.compile(
 )
 
 
-def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Optional[str]:
+def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> str | None:
     """Return troubleshooting advice for an HTTP error, or None if the caller must supply request-specific advice."""
     host = _host_option(connection)
     text = body.decode("utf-8", "replace").replace('\\"', '"')
@@ -71,16 +70,16 @@ def _unauthorized_advice(connection: ApiConnection) -> str:
     return "; ".join(sent) or f"no credentials were sent: set {names.api_key}, or use a kubeconfig with a user"
 
 
-def _client_certificate_advice(connection: ApiConnection) -> Optional[str]:
+def _client_certificate_advice(connection: ApiConnection) -> str | None:
     """Explain why the API server may have rejected the client certificate. Return None if no certificate was sent."""
     path = connection.configuration.cert_file
     if not path or not connection.host.startswith("https:"):
         return None
     try:
         subject, begins, ends = read_certificate(path)
-    except (ImportError, OSError, ValueError):  # the details are not worth requiring cryptography
+    except ImportError, OSError, ValueError:  # the details are not worth requiring cryptography
         return "the client certificate is not accepted"
-    now, what = datetime.now(timezone.utc), f"the client certificate of {truncate_to_one_line(subject)!r}"
+    now, what = datetime.now(UTC), f"the client certificate of {truncate_to_one_line(subject)!r}"
     if now > ends:
         return f"{what} expired on {ends:{_TIME_FORMAT}}: renew the certificate or get a new kubeconfig"
     if now < begins:
@@ -108,7 +107,7 @@ def read_certificate(path: str) -> tuple[str, datetime, datetime]:
     if hasattr(certificate, "not_valid_after_utc"):  # new in cryptography 42
         return subject, certificate.not_valid_before_utc, certificate.not_valid_after_utc
     begins, ends = certificate.not_valid_before, certificate.not_valid_after
-    return subject, begins.replace(tzinfo=timezone.utc), ends.replace(tzinfo=timezone.utc)
+    return subject, begins.replace(tzinfo=UTC), ends.replace(tzinfo=UTC)
 
 
 def not_found_advice(connection: ApiConnection) -> str:
@@ -166,7 +165,7 @@ def status_message(connection: ApiConnection, body: bytes, headers: Mapping[str,
     """Return the message of the server's Status object: shortened, on one line, and without secrets."""
     try:
         message = json.loads(body)["message"]
-    except (ValueError, RecursionError, KeyError, TypeError):
+    except ValueError, RecursionError, KeyError, TypeError:
         message = None
     if not isinstance(message, str):
         content = headers.get("Content-Type") or "no content type"
@@ -178,7 +177,7 @@ def is_pod_not_found(body: bytes, pod: str) -> bool:
     """Return True if a 404 means that the pod does not exist. A wrong path or a proxy can cause a 404 too."""
     try:
         return bool(json.loads(body)["message"] == f'pods "{pod}" not found')
-    except (ValueError, RecursionError, KeyError, TypeError):
+    except ValueError, RecursionError, KeyError, TypeError:
         return False
 
 

@@ -8,12 +8,11 @@ plugins and impersonates users differently from kubectl, so this package does th
 handles auth providers and writes embedded certificates to temporary files.
 """
 
-from __future__ import annotations
-
 import re
 import threading
 import traceback
-from typing import Any, Mapping, NamedTuple, Optional
+from collections.abc import Mapping
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 from .._model.errors import DiscoveryError, MissingLibraryError, OptionError
@@ -42,7 +41,7 @@ class LoadedConfig(NamedTuple):
     headers: tuple[tuple[str, str], ...]
 
 
-def load_kubeconfig(source: KubeconfigSource, context: Optional[str], host: Optional[str]) -> LoadedConfig:
+def load_kubeconfig(source: KubeconfigSource, context: str | None, host: str | None) -> LoadedConfig:
     """Read a kubeconfig. The file is never written to.
 
     :param context: the context to use; None for the current context.

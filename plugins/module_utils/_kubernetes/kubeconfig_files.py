@@ -12,13 +12,12 @@ kubectl were measured on kubectl 1.32.
 The kubernetes client's own merger is not used: it takes the current context from the last file, not from the first.
 """
 
-from __future__ import annotations
-
 import os
 import traceback
 from collections import ChainMap
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Iterator, Mapping, Optional, Sequence
+from typing import Any
 
 from .._model.errors import MissingLibraryError, OptionError
 
@@ -27,7 +26,7 @@ _MAX_BYTES = 16 * 1024 * 1024
 _KINDS = {"clusters": "cluster", "contexts": "context", "users": "user"}
 _PATH_KEYS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
 
-Entries = Mapping[str, Optional[Mapping[str, Any]]]
+type Entries = Mapping[str, Mapping[str, Any] | None]
 """Entries by name; None for an entry that has a name and nothing else."""
 
 
@@ -76,7 +75,7 @@ def parse_kubeconfig_paths(text: str, must_exist: bool) -> KubeconfigSource:
     return KubeconfigSource(tuple(dict.fromkeys(filter(None, parts))), must_exist)
 
 
-def select_context(source: KubeconfigSource, context: Optional[str]) -> KubeContext:
+def select_context(source: KubeconfigSource, context: str | None) -> KubeContext:
     """Read and merge the kubeconfig files, and select a context.
 
     :param context: the context to select; None for the current context.
@@ -156,7 +155,7 @@ def _parse_yaml_mapping(content: bytes) -> dict[str, Any]:
         mark = getattr(error, "problem_mark", None)
         place = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
         raise MalformedKubeconfigError(f"it is not YAML{place}") from None
-    except (ValueError, TypeError, RecursionError):
+    except ValueError, TypeError, RecursionError:
         raise MalformedKubeconfigError("it is not YAML") from None
     if data is not None and not isinstance(data, dict):
         raise MalformedKubeconfigError("it contains no mapping")
@@ -168,7 +167,7 @@ def _entries_by_name(items: Any, kind: str, key: str, base: str) -> Entries:
         return {}
     if not isinstance(items, list) or not all(isinstance(item, dict) for item in items):
         raise MalformedKubeconfigError(f"the key {kind!r} is not a list of named entries")
-    entries: dict[str, Optional[Mapping[str, Any]]] = {}
+    entries: dict[str, Mapping[str, Any] | None] = {}
     for item in items:
         name, entry = get_string(item, "name", f"one of the {kind}"), item.get(key) or {}
         if not name:

@@ -8,13 +8,12 @@ affect the others. A request that would wait too long opens another connection. 
 requests.
 """
 
-from __future__ import annotations
-
 import threading
 import time
+from collections.abc import Generator, Hashable
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
-from typing import Any, Hashable, Iterator, Optional
+from typing import Any
 
 from .._io.http import HttpChannel
 from .._io.sharing import get_shared_instance
@@ -64,12 +63,12 @@ class _ConnectionQueue:
     """
 
     released: threading.Condition
-    free: Optional[ListConnection] = None
+    free: ListConnection | None = None
     lists: int = 0
     reading: int = 0
     changed_at: float = field(default_factory=time.monotonic)
 
-    def acquire(self) -> Optional[ListConnection]:
+    def acquire(self) -> ListConnection | None:
         """Wait for the shared connection and return it; return None if the caller must open a new connection."""
         self.lists += 1
         latest = time.monotonic() + MAX_WAIT
@@ -84,7 +83,7 @@ class _ConnectionQueue:
         taken, self.free = self.free, None
         return taken
 
-    def release(self, connection: Optional[ListConnection]) -> None:
+    def release(self, connection: ListConnection | None) -> None:
         """Hand the connection to the next waiting request. Pass None if the connection cannot be reused."""
         self.lists -= 1
         self.reading -= 1
@@ -107,12 +106,12 @@ class _ConnectionQueues:
         self._lock = threading.Lock()
         self._queues: dict[Hashable, _ConnectionQueue] = {}
 
-    def acquire(self, route: Hashable) -> Optional[ListConnection]:
+    def acquire(self, route: Hashable) -> ListConnection | None:
         with self._lock:
             self._close_expired()
             return self._queues.setdefault(route, _ConnectionQueue(threading.Condition(self._lock))).acquire()
 
-    def release(self, route: Hashable, connection: Optional[ListConnection]) -> None:
+    def release(self, route: Hashable, connection: ListConnection | None) -> None:
         with self._lock:
             self._queues[route].release(connection)
 
@@ -135,7 +134,7 @@ class _ConnectionQueues:
 
 
 @contextmanager
-def borrow_list_connection(api: ApiConnection) -> Iterator[ListConnection]:
+def borrow_list_connection(api: ApiConnection) -> Generator[ListConnection]:
     """Provide an HTTP connection for reading all pages of one Kubernetes list.
 
     Inside :func:`share_instances`, the connection is kept for reuse. After a failure it is not reused: behind a load

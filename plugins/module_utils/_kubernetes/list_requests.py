@@ -8,17 +8,16 @@ Pages are read as raw JSON: the kubernetes client's models are slow on thousands
 https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re
 import ssl
 import time
+from collections.abc import Callable, Generator, Mapping
 from concurrent.futures import Future
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
+from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from .._io.http import read_body
@@ -47,8 +46,6 @@ _LAST_RETRY_FRACTION = 0.1
 _IDLE_TIMEOUT_FRACTION = 0.2
 """The fraction of the timeout after which a reused connection that sends no response is considered dropped."""
 
-T = TypeVar("T")
-
 
 class ApiError(DiscoveryError):
     """A request to the API server failed.
@@ -56,7 +53,7 @@ class ApiError(DiscoveryError):
     ``status`` is the HTTP status, or None if there was no response. ``delay`` is the Retry-After value in seconds.
     """
 
-    def __init__(self, problem: str, status: Optional[int] = None, delay: float = 0.0) -> None:
+    def __init__(self, problem: str, status: int | None = None, delay: float = 0.0) -> None:
         super().__init__(problem)
         self.status = status
         self.delay = delay
@@ -86,8 +83,8 @@ class ListRequest:
 
     lookup: str
     namespace: str
-    label_selector: Optional[str]
-    field_selector: Optional[str]
+    label_selector: str | None
+    field_selector: str | None
     page_size: int
     timeout: float
     needs_containers: bool = False
@@ -129,12 +126,12 @@ class ApiResponse(NamedTuple):
     headers: Mapping[str, str]
 
 
-def list_all_pages(
+def list_all_pages[T](
     connection: ApiConnection,
     config: Mapping[str, Any],
     listing: ListRequest,
     take: Callable[[list[Any]], T],
-    pages: Optional[int] = None,
+    pages: int | None = None,
 ) -> list[T]:
     """Read all pages of a Kubernetes list, and return the data extracted from each page.
 
@@ -144,27 +141,28 @@ def list_all_pages(
     :raises ApiError: any page failed, or the list took too long.
     :raises OptionError: the API server refuses a selector.
     """
-    with translate_request_errors(connection, listing.describe(), listing.timeout), borrow_list_connection(
-        connection
-    ) as shared_connection:
+    with (
+        translate_request_errors(connection, listing.describe(), listing.timeout),
+        borrow_list_connection(connection) as shared_connection,
+    ):
         return _read_pages(
             connection, config, listing, take, partial(_get_page, connection, listing, shared_connection), pages
         )
 
 
-def _read_pages(
+def _read_pages[T](
     connection: ApiConnection,
     config: Mapping[str, Any],
     listing: ListRequest,
     take: Callable[[list[Any]], T],
     get: Callable[[str, int], ApiResponse],
-    pages: Optional[int],
+    pages: int | None,
 ) -> list[T]:
     budget, started = MAX_BYTES, time.monotonic()
     for _restart in range(MAX_RESTARTS + 1):
         results: list[T] = []
         token = ""
-        next_page: Optional[Future[ApiResponse]] = None
+        next_page: Future[ApiResponse] | None = None
         for page in range(1, MAX_PAGES + 1):
             answer = next_page.result() if next_page else get(listing.list_path(token), budget)
             if answer.status == _HTTP_GONE and token:
@@ -310,7 +308,7 @@ def read_response(listing: ListRequest, response: Any, budget: int) -> ApiRespon
 
 
 @contextlib.contextmanager
-def translate_request_errors(connection: ApiConnection, what: str, timeout: float) -> Iterator[None]:
+def translate_request_errors(connection: ApiConnection, what: str, timeout: float) -> Generator[None]:
     """Convert urllib3 errors and timeouts into an ApiError that includes advice.
 
     :param what: describes the request in messages.
@@ -322,7 +320,7 @@ def translate_request_errors(connection: ApiConnection, what: str, timeout: floa
         yield
     except urllib3.exceptions.NewConnectionError as error:
         raise ApiError(f"{what}: {connection.host}: {root_cause(error)}; check {names.host}") from None
-    except (TimeoutError, urllib3.exceptions.TimeoutError):
+    except TimeoutError, urllib3.exceptions.TimeoutError:
         raise ApiError(
             f"{what}: {connection.host} sent no complete response within {round(timeout, 1):g} s ({names.timeout})"
         ) from None
@@ -340,7 +338,7 @@ def translate_request_errors(connection: ApiConnection, what: str, timeout: floa
         raise ApiError(f"{what}: {connection.host}: connection lost: {root_cause(error)}{advice}") from None
 
 
-def read_page(listing: ListRequest, answer: ApiResponse, read: Callable[[Any, Resource], T]) -> T:
+def read_page[T](listing: ListRequest, answer: ApiResponse, read: Callable[[Any, Resource], T]) -> T:
     """Decode the JSON of one page and parse it with ``read``.
 
     :param read: parses the payload, and raises DiscoveryError if it is invalid.
@@ -351,7 +349,7 @@ def read_page(listing: ListRequest, answer: ApiResponse, read: Callable[[Any, Re
         return read(json.loads(answer.body, object_hook=drop), listing.resource)
     except DiscoveryError as error:
         raise ApiError(f"{listing.describe()}: {error}", 200) from None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         content = answer.headers.get("Content-Type") or "no content type"
         raise ApiError(
             f"{listing.describe()}: the response is not JSON ({content[:80]!r}, {len(answer.body)} bytes); check that "

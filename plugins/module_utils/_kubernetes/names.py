@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The names that this client uses towards the API server, and the names that the server accepts."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

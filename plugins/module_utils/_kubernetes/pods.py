@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the pod of a cluster member from its node name, for members that the discovery does not list."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from .._model.addresses import canonical_ip
 from .._model.errors import DiscoveryError
@@ -36,9 +35,9 @@ class Pod:
 class PodNameHints:
     """The pod details parsed from a node name: the pod's name or IP address, and sometimes its namespace."""
 
-    ip: Optional[str] = None
-    pod_name: Optional[str] = None
-    namespace: Optional[str] = None
+    ip: str | None = None
+    pod_name: str | None = None
+    namespace: str | None = None
 
     def candidate_namespaces(self, namespaces: list[str]) -> list[str]:
         """Filter the namespaces down to those that may contain the pod."""
@@ -50,7 +49,7 @@ def is_pod_name(name: Any) -> bool:
     return isinstance(name, str) and len(name) <= 253 and _POD_NAME.fullmatch(name) is not None
 
 
-def pod_hints_from_node_name(host: str, form: str, cluster_domain: str) -> Optional[PodNameHints]:
+def pod_hints_from_node_name(host: str, form: str, cluster_domain: str) -> PodNameHints | None:
     """Extract the pod's name or IP address from a node's host name; return None if the name does not fit ``form``.
 
     :param host: the part of a node's name after the ``@``; untrusted.
@@ -68,7 +67,7 @@ def pod_hints_from_node_name(host: str, form: str, cluster_domain: str) -> Optio
     return None
 
 
-def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], timeout: float) -> Optional[Pod]:
+def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], timeout: float) -> Pod | None:
     """Find a pod that has this IP address and has not finished.
 
     Pods with the same address, such as host-network pods, share one network, so any of them can forward a port.
@@ -87,7 +86,7 @@ def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], ti
 def _running_pod_names(pods: list[Any]) -> list[str]:
     try:
         running = [pod["metadata"]["name"] for pod in pods if pod["status"].get("phase") not in _GONE_PHASES]
-    except (AttributeError, KeyError, TypeError):
+    except AttributeError, KeyError, TypeError:
         running = [None]
     if not all(map(is_pod_name, running)):
         raise DiscoveryError("the API server returned a malformed pod")

@@ -12,8 +12,6 @@ not yet mean that anything listens there.
 which fails beyond 1,024 files, and buffers unread data without a limit.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools
@@ -21,8 +19,9 @@ import logging
 import socket
 import ssl
 import traceback
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Callable, Mapping, Optional, Sequence
+from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
 from .._io.net import Address, DeadlinePassed, open_tcp_socket, resolve_host, split_deadline_among_addresses
@@ -68,7 +67,7 @@ class ApiServer:
     """
 
     connection: ApiConnection
-    proxy: Optional[str]
+    proxy: str | None
     addresses: Sequence[Address]
 
     @classmethod
@@ -82,7 +81,7 @@ class ApiServer:
         connecting = to_thread(lambda: build_api_connection(config))
         try:
             connection = await asyncio.wait_for(connecting, _time_left(deadline))
-        except asyncio.TimeoutError:
+        except TimeoutError:
             raise PortForwardError(CREDENTIALS_TIMED_OUT) from None
         except ClusterError as error:
             raise PortForwardError(str(error)) from None
@@ -104,7 +103,7 @@ class ApiServer:
         host, is_gone = self.connection.host, False
         try:
             return await asyncio.wait_for(self._connect_websocket(pod, port, deadline), _time_left(deadline))
-        except (asyncio.TimeoutError, DeadlinePassed):
+        except TimeoutError, DeadlinePassed:
             problem = f"{host} did not respond in time"
         except InvalidStatus as error:
             if error.response.status_code == 401:
@@ -193,7 +192,7 @@ def _websocket_connector() -> type[Connect]:
     return ConnectorWithoutRedirects
 
 
-def _proxy_url(connection: ApiConnection) -> Optional[str]:
+def _proxy_url(connection: ApiConnection) -> str | None:
     """Return the proxy URL for the API server, or None if there is none or NO_PROXY exempts the host."""
     pool = connection.pool
     used = getattr(pool, "proxy", None) or getattr(pool, "proxy_url", None)
@@ -222,7 +221,7 @@ class PortForward:
         self._websocket = websocket
         self.port = port
         self._closed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self.problem: Optional[str] = None
+        self.problem: str | None = None
         self.task = asyncio.ensure_future(self._relay_data())
         self.socket: socket.socket = _SocketWithCloseCallback(near, self.close)
         for end in (self.socket, self._inner):
@@ -267,7 +266,7 @@ class PortForward:
             try:
                 # The WebSocket's own close timeout does not apply while data is still unsent.
                 await asyncio.wait_for(self._websocket.close(), CLOSE_TIMEOUT)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 pass
             finally:
                 self._websocket.transport.abort()

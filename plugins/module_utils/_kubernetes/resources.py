@@ -6,8 +6,6 @@
 https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any, NamedTuple
 

@@ -9,17 +9,16 @@ that topology's labels. If an object's label changes from one watched value to a
 value is notified. The other topology sees the change at its next poll.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re
 import threading
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence, Set
 from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 from .._io.tasks import run_until_first_error
@@ -64,7 +63,7 @@ class _SharedWatch:
         self._labels = labels
         self._subscribers: list[_Subscriber] = []
         self._watched: frozenset[LabelValues] = frozenset()
-        self._watching: Optional[asyncio.Task[None]] = None
+        self._watching: asyncio.Task[None] | None = None
 
     async def subscribe(self, values: LabelValues, changed: Callback, reporter: ErrorListener) -> None:
         """Subscribe to the watch until cancelled. The callbacks run in the caller's event loop.
@@ -127,7 +126,7 @@ class _SharedWatch:
             for subscriber in self._subscribers:
                 subscriber.failed(error)
 
-    def _notify_subscribers(self, changed: AbstractSet[LabelValues]) -> None:
+    def _notify_subscribers(self, changed: Set[LabelValues]) -> None:
         for subscriber in self._subscribers:
             if not changed or subscriber.values in changed:
                 subscriber.changed()
@@ -141,7 +140,7 @@ class _SharedWatch:
             subscriber.report_recovery(what)
 
 
-def _build_combined_label_selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
+def _build_combined_label_selectors(labels: Sequence[str], watched: Set[LabelValues]) -> Iterator[str]:
     """Combine the topologies' labels into a few ``key in (...)`` selectors, which may also match other objects."""
     ordered = sorted(watched)
     for start in range(0, len(ordered), _MAX_TOPOLOGIES):
@@ -149,7 +148,10 @@ def _build_combined_label_selectors(labels: Sequence[str], watched: AbstractSet[
 
 
 def _split_long_selector(labels: Sequence[str], part: Sequence[LabelValues]) -> Iterator[str]:
-    selector = ",".join(f"{label} in ({','.join(sorted(set(values)))})" for label, values in zip(labels, zip(*part)))
+    selector = ",".join(
+        f"{label} in ({','.join(sorted(set(values)))})"
+        for label, values in zip(labels, zip(*part, strict=True), strict=True)
+    )
     middle = len(part) // 2
     if middle and len(quote(selector, safe="")) > _MAX_SELECTOR_LENGTH:
         yield from _split_long_selector(labels, part[:middle])
@@ -172,7 +174,7 @@ class _WatchRegistry:
     """The shared watches of this process, and the event loop that runs them (None outside :func:`share_watches`)."""
 
     def __init__(self) -> None:
-        self.loop: Optional[asyncio.AbstractEventLoop] = None
+        self.loop: asyncio.AbstractEventLoop | None = None
         self.watches: dict[tuple[Any, ...], _SharedWatch] = {}
 
 
@@ -180,7 +182,7 @@ _registry = _WatchRegistry()
 
 
 @contextmanager
-def share_watches() -> Iterator[None]:
+def share_watches() -> Generator[None]:
     """Within this context manager, let topologies that select by the same label keys share one Kubernetes watch."""
     began: Future[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = Future()
 
@@ -207,7 +209,7 @@ async def watch_list(
     selected = _parse_equality_selector(listing.label_selector or "")
     if not _registry.loop or not selected or listing.field_selector:
         return await Watch(config, listing, lambda _values: changed(), reporter).run()
-    labels, values = zip(*sorted(selected.items()))
+    labels, values = zip(*sorted(selected.items()), strict=True)
     # setdefault is atomic, so concurrent threads get the same watch.
     candidate = _SharedWatch(_registry.loop, config, listing, labels)
     shared = _registry.watches.setdefault(

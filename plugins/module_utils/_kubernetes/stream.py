@@ -7,11 +7,10 @@ The objects in the events are discarded, because callers only need to know that 
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """
 
-from __future__ import annotations
-
 import json
 import re
-from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, NamedTuple
 
 MAX_LINE = 8 * 1024 * 1024
 FIRST_DELAY = 1.0
@@ -39,7 +38,7 @@ class WatchEvent(NamedTuple):
     labels: Mapping[str, Any] = {}
 
     @property
-    def http_status_code(self) -> Optional[int]:
+    def http_status_code(self) -> int | None:
         """The HTTP status code of an ERROR event."""
         code = self.status.get("code")
         return code if isinstance(code, int) else None
@@ -75,7 +74,7 @@ def parse_watch_event(line: bytearray) -> WatchEvent:
     """Parse one line of a watch stream; raise InvalidStreamError if it is not an event."""
     try:
         event = json.loads(line)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise InvalidStreamError("the stream is not JSON") from None
     type_, object_ = (event.get("type"), event.get("object")) if isinstance(event, dict) else (None, None)
     if type_ not in _EVENT_TYPES or not isinstance(object_, dict):
@@ -89,7 +88,7 @@ def parse_watch_event(line: bytearray) -> WatchEvent:
     return WatchEvent(type_, version, {}, labels if isinstance(labels, dict) else {})
 
 
-def get_resource_version(metadata: Any) -> Optional[str]:
+def get_resource_version(metadata: Any) -> str | None:
     """Return the resourceVersion in an object's or list's metadata, or None if it is missing or invalid."""
     version = metadata.get("resourceVersion") if isinstance(metadata, dict) else None
     return version if isinstance(version, str) and _RESOURCE_VERSION.fullmatch(version) else None

@@ -7,12 +7,11 @@ The token comes from the options, a pod's service account or a kubeconfig, and o
 such as one with a proxy, uses the kubernetes client.
 """
 
-from __future__ import annotations
-
 import base64
 import os
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from .._model.errors import OptionError
 
@@ -27,8 +26,8 @@ class TokenConfiguration:
     host: str = ""
     api_key: dict[str, str] = field(default_factory=dict, repr=False)
     verify_ssl: bool = True
-    ssl_ca_cert: Optional[str] = None
-    ca_cert_data: Optional[str] = None
+    ssl_ca_cert: str | None = None
+    ca_cert_data: str | None = None
     cert_file: None = None
     key_file: None = None
     tls_server_name: None = None
@@ -39,7 +38,7 @@ class TokenConfiguration:
         return {"BearerToken": {"value": value}} if value else {}
 
 
-def build_token_configuration(cluster: Mapping[str, Any], user: Mapping[str, Any]) -> Optional[TokenConfiguration]:
+def build_token_configuration(cluster: Mapping[str, Any], user: Mapping[str, Any]) -> TokenConfiguration | None:
     """Build a TokenConfiguration from kubeconfig entries that have only a server, its CA and a token.
 
     :param cluster: the cluster entry, with absolute paths.

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Creates the TLS context, proxy settings and connection pool for all requests to a Kubernetes API server."""
 
-from __future__ import annotations
-
 import os
 import ssl
 import traceback
 from hashlib import sha256
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple
 from urllib.parse import unquote, urlsplit
 from urllib.request import getproxies
 
@@ -79,7 +77,7 @@ def hash_tls_settings(configuration: Any) -> bytes:
     return sha256(repr((*settings, *map(_file_content, files))).encode()).digest()
 
 
-def _file_content(path: Optional[str]) -> object:
+def _file_content(path: str | None) -> object:
     if not path or not os.path.isfile(path):  # a pipe can be read only once
         return path
     try:
@@ -108,7 +106,7 @@ _INVALID_PROXY_URL = (
 )
 
 
-def is_proxied(host: Optional[str]) -> bool:
+def is_proxied(host: str | None) -> bool:
     """Return True if an environment variable sets a proxy for this URL's scheme. NO_PROXY is not considered.
 
     :param host: the API server's URL. None means the in-cluster URL, which uses https.
@@ -117,7 +115,7 @@ def is_proxied(host: Optional[str]) -> bool:
     return not getproxies().keys().isdisjoint((scheme, "all"))
 
 
-def create_pool(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
+def create_pool(configuration: Any, tls: ssl.SSLContext | None) -> Any:
     """Create a urllib3 pool. The kubernetes client decides whether it goes through a proxy.
 
     :param configuration: the client settings, including the proxy.
@@ -136,7 +134,7 @@ def create_pool(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
         pool: Any = rest.RESTClientObject(configuration).pool_manager
     except ImportError:
         raise MissingLibraryError("PySocks", traceback.format_exc()) from None
-    except (urllib3.exceptions.HTTPError, ValueError):
+    except urllib3.exceptions.HTTPError, ValueError:
         raise DiscoveryError(_INVALID_PROXY_URL) from None
     # The TLS context already has the client certificate and key. The CAs stay, to verify a proxy that uses TLS.
     for key in ("cert_file", "key_file"):

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Watches one Kubernetes list for changes, and reconnects after any failure."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random
 import threading
-from typing import AbstractSet, Any, Callable, Mapping, Optional, Protocol, Sequence, Tuple
+from collections.abc import Callable, Mapping, Sequence, Set
+from typing import Any, Protocol
 
 from .._model.errors import ClusterError, DiscoveryError
 from .list_requests import ApiError, ListRequest
@@ -20,11 +19,11 @@ MIN_HEALTHY_SECONDS = 1.0
 """Seconds that a stream must stay open to count as healthy. Whatever ends it sooner would end the next one too."""
 _HTTP_GONE = 410
 
-Callback = Callable[[], None]
-LabelValues = Tuple[str, ...]
+type Callback = Callable[[], None]
+type LabelValues = tuple[str, ...]
 """The values that the watched labels have on one object."""
-ChangeCallback = Callable[[AbstractSet[LabelValues]], None]
-OnMessage = Callable[[str], None]
+type ChangeCallback = Callable[[Set[LabelValues]], None]
+type OnMessage = Callable[[str], None]
 
 
 class ErrorListener(Protocol):
@@ -108,7 +107,7 @@ class Watch:
         self._has_worked = True
         self._reporter.report_recovery(self._listing.describe("watch"))
 
-    def _next_delay(self, attempt: WatchAttempt, error: Optional[ClusterError]) -> float:
+    def _next_delay(self, attempt: WatchAttempt, error: ClusterError | None) -> float:
         """Process the outcome of a watch attempt, and return the seconds to wait before the next attempt.
 
         :raises ClusterError: retrying would not help.
@@ -151,7 +150,7 @@ class _ThreadToEventLoopRelay:
         self._on_opened = opened
         self._on_changed = changed
         self._on_healthy = healthy
-        self._healthy_timer: Optional[asyncio.TimerHandle] = None
+        self._healthy_timer: asyncio.TimerHandle | None = None
         self._is_over = False
         self._lock = threading.Lock()
         self._values: set[LabelValues] = set()
@@ -188,7 +187,7 @@ class _ThreadToEventLoopRelay:
             self._on_changed(values)
 
 
-async def _run_watch_attempt(attempt: WatchAttempt, relay: _ThreadToEventLoopRelay) -> Optional[ClusterError]:
+async def _run_watch_attempt(attempt: WatchAttempt, relay: _ThreadToEventLoopRelay) -> ClusterError | None:
     """Run a watch attempt, and return its error or None. Cancellation aborts the attempt at once."""
     try:
         await attempt.run()

@@ -9,12 +9,11 @@ existing objects with their old versions. Resuming from such a version can repor
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """
 
-from __future__ import annotations
-
 import http.client
 import random
 import time
-from typing import Any, Callable, Iterable, Mapping, Optional, TypeVar
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
 
 from .._io.http import HttpChannel
 from .auth import ApiConnection, build_api_connection
@@ -36,8 +35,6 @@ WATCH_TIMEOUT_RANGE = (120, 240)
 """The range of a watch's ``timeoutSeconds``. A random value keeps many watches from reconnecting at once."""
 _CHUNK_BYTES = 64 * 1024
 _CLOSE_TIMEOUT = 1.0
-
-T = TypeVar("T")
 
 
 class WatchTimeoutError(ApiError):
@@ -67,7 +64,7 @@ class WatchAttempt:
         """
         self.version = version
         self.listed = not version
-        self.opened_at: Optional[float] = None
+        self.opened_at: float | None = None
         self._channel = HttpChannel()
         self._config = config
         self._listing = listing
@@ -97,7 +94,7 @@ class WatchAttempt:
     async def close(self) -> None:
         await self._channel.close_and_wait(_CLOSE_TIMEOUT)
 
-    async def _run_step(self, connection: ApiConnection, seconds: float, step: Callable[[], T]) -> T:
+    async def _run_step[T](self, connection: ApiConnection, seconds: float, step: Callable[[], T]) -> T:
         deadline = time.monotonic() + seconds
         try:
             return await self._channel.run_async(seconds, step)

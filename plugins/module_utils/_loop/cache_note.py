@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Notes in a loop's log that a DNS cache hides new nodes from the loop."""
 
-from __future__ import annotations
-
-from typing import Callable
+from collections.abc import Callable
 
 from .._model.nodes import Discovery, DnsAnswerMetadata
 

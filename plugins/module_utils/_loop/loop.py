@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The reconcile loop, which runs at an interval and whenever the source or the cluster changes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
+from collections.abc import Callable
 from functools import partial
-from typing import Callable, Optional, cast
+from typing import cast
 
 from .._io.request_guard import request_listener
 from .._io.tasks import run_until_first_error
@@ -43,7 +42,7 @@ def run_loop(
     full: bool,
     timing: LoopTiming,
     emit: Emit,
-    state: Optional[TopologyState] = None,
+    state: TopologyState | None = None,
 ) -> ModuleResult:
     """Reconcile the cluster repeatedly for ``timing.duration`` seconds.
 
@@ -63,7 +62,7 @@ def run_loop(
     history = LoopHistory(topology.name, full, emit_and_observe, state.run_log.verdict if state else None)
 
     async def run_rounds(reconciler: Reconciler) -> None:
-        task = cast("asyncio.Task[None]", asyncio.current_task())
+        task = cast(asyncio.Task[None], asyncio.current_task())
         cancel = partial(asyncio.get_running_loop().call_soon_threadsafe, task.cancel)
         observer.start_loop(longest_configured_wait(topology, state.lock_timeout if state else 0.0), cancel)
         request_listener.set(observer.record_progress)
@@ -97,8 +96,8 @@ class ReconcileLoop:
         max_rounds: int,
         timing: LoopTiming,
         *,
-        files: Optional[SecretFiles] = None,
-        cache_note: Optional[CacheNote] = None,
+        files: SecretFiles | None = None,
+        cache_note: CacheNote | None = None,
         flush_events: Callable[[], object] = tuple,
     ) -> None:
         self._flush_events = flush_events
@@ -157,7 +156,7 @@ class ReconcileLoop:
     async def _run_with_deadline(self) -> None:
         try:
             await asyncio.wait_for(self._run_with_watch(), self._timing.duration + _GRACE_PERIOD)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             raise RoundAborted(
                 f"the last round had not finished {_GRACE_PERIOD:g} s after the loop's duration of "
                 f"{self._timing.duration:g} s ended"
@@ -248,7 +247,7 @@ class ReconcileLoop:
         if record.plan and self._reconciler.driver.rules.is_mesh:
             self._paths.follow(record.plan, record.observation, self._left.broken_paths)
 
-    def _note_cache(self, discovery: Optional[Discovery]) -> None:
+    def _note_cache(self, discovery: Discovery | None) -> None:
         if self._cache_note and discovery:
             self._cache_note.record(discovery)
 

@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The interface through which a loop reports its progress to a monitor in the same process."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import re
+from collections.abc import Callable
 from contextvars import ContextVar
 from itertools import compress
-from typing import Callable, Optional
 
 from .._model.options import Topology
 from .._model.results import MembershipResult, TimedEvent
@@ -27,7 +25,7 @@ class LoopObserver:
     ``hang``: why the observer has cancelled the loop, if it has.
     """
 
-    hang: Optional[str] = None
+    hang: str | None = None
 
     def start_loop(self, longest_wait: float, cancel: Callable[[], object]) -> None:
         """Record that the rounds begin.
@@ -42,20 +40,20 @@ class LoopObserver:
     def record_event(self, event: TimedEvent) -> None:
         """Record an event of the loop. Its secrets are not masked."""
 
-    def record_round(self, result: MembershipResult, problem: Optional[str]) -> None:
+    def record_round(self, result: MembershipResult, problem: str | None) -> None:
         """Record a finished round. ``problem`` is the error message if the round was aborted."""
 
     def record_pause(self, seconds: float) -> None:
         """Record that the next round begins within this time."""
 
 
-current_observer: ContextVar[Optional[LoopObserver]] = ContextVar("loop_observer", default=None)
+current_observer: ContextVar[LoopObserver | None] = ContextVar("loop_observer", default=None)
 
 
 class EventRelay:
     """Passes a loop's events to its observer, except those that another pod of the schedule has passed to its own."""
 
-    def __init__(self, observer: LoopObserver, replicas: Optional[Replicas]) -> None:
+    def __init__(self, observer: LoopObserver, replicas: Replicas | None) -> None:
         self._observer, self._replicas = observer, replicas
         self._waiting: list[TimedEvent] = []
 

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests failed paths beside the rounds of a loop, so that a mesh is linked again soon after its network has healed."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Awaitable, Callable, Iterable, Sequence, Tuple
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 
 from .._io.request_guard import request_listener
 from .._model.harm import BrokenPath
@@ -15,7 +13,7 @@ from .._model.plan import Plan
 from .._model.reasons import Reason
 
 _INTERVAL = 5.0
-Pair = Tuple[str, str]
+type Pair = tuple[str, str]
 
 
 class PathWatch:

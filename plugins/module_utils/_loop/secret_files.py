@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detects that a file with a cookie, a key or a certificate has changed since a loop's driver read it."""
 
-from __future__ import annotations
-
 import os
 import stat
-from typing import Any, Iterator, Mapping, Optional
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._drivers.base import Driver
 from .._drivers.registry import create_driver, get_declared_options
@@ -22,7 +21,7 @@ class SecretFiles:
         self._paths = list(_find_paths(get_declared_options(topology.driver).spec, topology.driver_config))
         self._versions = list(map(_file_version, self._paths))
 
-    def create_driver_if_changed(self) -> Optional[Driver]:
+    def create_driver_if_changed(self) -> Driver | None:
         """Return a new driver if a file has changed.
 
         :raises OptionError: a changed file cannot be used. The next call tries again.
@@ -44,10 +43,10 @@ def _find_paths(spec: Mapping[str, Any], values: Mapping[str, Any]) -> Iterator[
             yield from _find_paths(option["options"], value)
 
 
-def _file_version(path: str) -> Optional[tuple[int, ...]]:
+def _file_version(path: str) -> tuple[int, ...] | None:
     """Return a value that changes with a regular file's content. A kubelet replaces a file by changing a symlink."""
     try:
         found = os.stat(path)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return (found.st_ino, found.st_size, found.st_mtime_ns) if stat.S_ISREG(found.st_mode) else None

@@ -6,14 +6,13 @@
 A poll is never recorded or planned from, so it cannot count towards an absence, confirm one, or prove ``samples``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
+from collections.abc import Callable, Sequence, Set
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import AbstractSet, Callable, NamedTuple, Sequence
+from typing import NamedTuple
 
 from .._io.sharing import get_shared_instance
 from .._io.tasks import run_until_first_error
@@ -60,8 +59,8 @@ class _Newcomer(NamedTuple):
 
 async def poll_for_new_nodes(
     source: Source,
-    listed: Callable[[], AbstractSet[str]],
-    members: Callable[[], AbstractSet[str]],
+    listed: Callable[[], Set[str]],
+    members: Callable[[], Set[str]],
     changed: Callable[[], None],
     interval: float,
     on_answer: Callable[[Discovery], None] = lambda _discovery: None,
@@ -88,8 +87,8 @@ async def poll_for_new_nodes(
 async def _poll_one_source(
     source: Source,
     slots: _PollSlots,
-    listed: Callable[[], AbstractSet[str]],
-    members: Callable[[], AbstractSet[str]],
+    listed: Callable[[], Set[str]],
+    members: Callable[[], Set[str]],
     changed: Callable[[], None],
     interval: float,
     *,

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The timing of a loop: its duration, its interval, its retries, and the wait for the next round."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from .._config.topology import parse_watch_option
 from .._config.values import parse_duration
@@ -39,12 +38,12 @@ class LoopTiming:
     """
 
     duration: float = 0.0
-    interval: Optional[float] = INTERVAL
+    interval: float | None = INTERVAL
     watch: bool = False
     warnings: tuple[str, ...] = ()
     polls: bool = False
 
-    def pause(self, ttl: Optional[float]) -> float:
+    def pause(self, ttl: float | None) -> float:
         """Return the seconds between the starts of two rounds.
 
         :param ttl: the time to live of the last discovery in seconds, None if the source gave none.
@@ -128,7 +127,7 @@ def parse_loop_timing(source: Source, params: Mapping[str, Any], may_poll: bool 
     return LoopTiming(duration, interval, can_watch, polls=can_poll and interval is not None)
 
 
-def _parse_interval(source: Source, text: str) -> Optional[float]:
+def _parse_interval(source: Source, text: str) -> float | None:
     if str(text).strip().lower() == TTL:
         if not any(one.has_ttl for one in get_capabilities(source)):
             raise OptionError(

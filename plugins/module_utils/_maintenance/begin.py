@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Begins a maintenance: waits until the members can stop safely, records that, and hands over their work."""
 
-from __future__ import annotations
-
 import asyncio
 
 from .._model.errors import PermanentError, RoundAborted

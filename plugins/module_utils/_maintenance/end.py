@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Ends a maintenance: returns the members to service, waits until they have recovered, and deletes the records."""
 
-from __future__ import annotations
-
 import asyncio
 
 from .._model.findings import Code, Finding, Refusal

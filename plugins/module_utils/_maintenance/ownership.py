@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keeps two plays from sharing the maintenance of one member."""
 
-from __future__ import annotations
-
-from typing import Sequence
+from collections.abc import Sequence
 
 from .._model.findings import Refusal
 from .._model.reasons import Reason

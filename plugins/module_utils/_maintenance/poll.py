@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the source, the cluster and the maintenance records."""
 
-from __future__ import annotations
-
 import asyncio
 import math
-from typing import Awaitable, Callable, Mapping, NamedTuple, Optional
+from collections.abc import Awaitable, Callable, Mapping
+from typing import NamedTuple
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_discovery
@@ -70,7 +69,7 @@ class ClusterReader:
         self._driver = driver
         self._state = state
         self._poll_source = poll_source
-        self._discovery: Optional[Discovery] = None
+        self._discovery: Discovery | None = None
         self._discovered_at = -math.inf
 
     async def read(self, observe_twice: bool = False) -> ClusterPoll:

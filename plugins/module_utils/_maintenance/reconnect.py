@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Brings a member that returns from maintenance back into its cluster. It never removes a member."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Sequence
 from copy import copy
 from dataclasses import replace
-from typing import Iterable, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
@@ -30,7 +28,7 @@ _LOCK_TIMEOUT = 0.5
 
 
 class _NoPause(PauseSwitch):
-    def pause_message(self, reread: bool = False) -> Optional[str]:
+    def pause_message(self, reread: bool = False) -> str | None:
         return None
 
 

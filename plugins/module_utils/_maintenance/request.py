@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The input of one call of the module ``maintenance``."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from types import MappingProxyType
-from typing import Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 
 class ClusterBefore(NamedTuple):
@@ -32,12 +31,12 @@ class MaintenanceRequest(NamedTuple):
     check_mode: bool = False
     is_machine: bool = False
     machines: Mapping[str, Sequence[str]] = MappingProxyType({})
-    batch: Optional[Sequence[str]] = None
+    batch: Sequence[str] | None = None
     take_over: bool = False
     leader_first: bool = False
     will_return: Sequence[str] = ()
-    before: Optional[ClusterBefore] = None
+    before: ClusterBefore | None = None
     rolling: str = ""
     expect_restart: bool = True
     tasks_changed: bool = False
-    run_ids: Mapping[str, Optional[str]] = MappingProxyType({})
+    run_ids: Mapping[str, str | None] = MappingProxyType({})

@@ -6,10 +6,6 @@
 Until then the member looks healthy, so the next member would be allowed to stop, and both could be down together.
 """
 
-from __future__ import annotations
-
-from typing import Optional
-
 from .._model.findings import Code, Finding
 from .._state.safeguards.maintenance import STOPPED
 from .._state.storage.records import MaintenanceRecord
@@ -21,7 +17,7 @@ from .session import Session
 _OPTION = "expect_restart: false (or rolling_expect_restart)"
 
 
-def is_restart_due(record: Optional[MaintenanceRecord], request: MaintenanceRequest, is_target: bool) -> bool:
+def is_restart_due(record: MaintenanceRecord | None, request: MaintenanceRequest, is_target: bool) -> bool:
     """Return True if the tasks of a maintenance that is being renewed may have scheduled a restart.
 
     Of an earlier run, only a rolling restart that has ended in order has stored what its tasks did.
@@ -64,7 +60,7 @@ class RestartWatch:
             if is_due and run_id is not None:
                 self._awaited[first] = run_id
 
-    async def find_missing(self, poll: ClusterPoll, members: Selection) -> dict[str, Optional[str]]:
+    async def find_missing(self, poll: ClusterPoll, members: Selection) -> dict[str, str | None]:
         """Return the members that have shown no restart yet, each with its process if that can be read."""
         missing = {}
         for first, old in list(self._awaited.items()):
@@ -85,6 +81,6 @@ class RestartWatch:
             self._session.outcome.findings.append(Finding(cause, Code.STOP_RISK, remedy))
 
 
-def describe_missing_restart(run_id: Optional[str]) -> str:
+def describe_missing_restart(run_id: str | None) -> str:
     cause = "the member has not restarted" if run_id else "the member does not show whether it has restarted"
     return f"the tasks may have changed something, but {cause}. If they need no restart, as in a reload, set {_OPTION}"

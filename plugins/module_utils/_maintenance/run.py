@@ -7,11 +7,10 @@ The maintenance records are written before the members hand over their work, and
 An interrupted call therefore always leaves records, from which the next call continues.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from typing import Any, Awaitable, Callable
+from typing import Any
 
 from .._drivers.base import Driver
 from .._drivers.registry import create_driver
@@ -116,7 +115,7 @@ class MaintenanceRun:
                 reconnector = Reconnector(self._topology.policy, driver, state, ignores_pause=has_begun)
                 await end_maintenance(session, reconnector, poll, members)
             names = outcome.members.names
-            for name, process in zip(names, await asyncio.gather(*map(driver.read_process, names))):
+            for name, process in zip(names, await asyncio.gather(*map(driver.read_process, names)), strict=False):
                 if process.run_id or name not in outcome.processes:  # otherwise keep what was read before a hand-over
                     outcome.processes[name] = process
             if request.is_present and not request.check_mode:

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines which members one call of the module ``maintenance`` is about. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping, Sequence
 from types import MappingProxyType
-from typing import Iterable, Mapping, NamedTuple, Sequence
+from typing import NamedTuple
 
 from .._model.errors import OptionError
 from .._model.machines import members_on_same_machine

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the beginning and the end of a maintenance share: access to the cluster, and the call's outcome."""
 
-from __future__ import annotations
-
 import logging
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Awaitable, Callable, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._drivers.common.atomic import run_uninterrupted
@@ -28,7 +26,7 @@ log = logging.getLogger(__name__)
 class Outcome:
     """What a call has found and done so far. The module reports this even if the call fails or is interrupted."""
 
-    poll: Optional[ClusterPoll] = None
+    poll: ClusterPoll | None = None
     members: Selection = field(default_factory=Selection)
     obstacles: Sequence[Refusal] = ()
     operations: list[str] = field(default_factory=list)

@@ -3,10 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Ends a rolling restart: hands work back if it is badly placed, and warns if the cluster is less safe than before."""
 
-from __future__ import annotations
-
-from typing import Optional
-
 from .._model.findings import Code, Finding, Refusal
 from .._model.reasons import Reason
 from .._state.storage.backend import StateError
@@ -25,7 +21,7 @@ _SUBJECT = "the cluster tolerates fewer failures than before the rolling run"
 async def restore_tolerance(session: Session, poll: ClusterPoll, before: ClusterBefore) -> None:
     """Wait for the replicas, and hand back each member's work at most once. A remaining loss is only a warning."""
     tried: set[tuple[str, str]] = set()
-    failure: Optional[str] = None
+    failure: str | None = None
     lagged_at = 0.0
     while True:
         table, plan = poll.observation.member_table, session.driver.plan_hand_back(before.voters)
@@ -54,7 +50,7 @@ async def restore_tolerance(session: Session, poll: ClusterPoll, before: Cluster
     session.outcome.findings.append(Finding(f"{_SUBJECT}{numbers}: {text}{attempt}", Code.CLUSTER_RISK))
 
 
-async def _hand_back(session: Session, before: ClusterBefore, move: tuple[str, str]) -> Optional[str]:
+async def _hand_back(session: Session, before: ClusterBefore, move: tuple[str, str]) -> str | None:
     """Make a move, and return its error message or an empty string. Return None if the move has to wait."""
     try:
         if await session.state.lock.acquire(POLL_SECONDS):

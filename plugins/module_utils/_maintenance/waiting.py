@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Limits the time for which a call waits for the cluster, and reports why it waits."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
-from typing import Sequence
+from collections.abc import Sequence
 
 from .._model.errors import RoundAborted
 from .._model.findings import Refusal

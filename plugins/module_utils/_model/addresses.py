@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses, normalises and compares IP addresses, with the same result on every release of Python."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import IPv4Address, IPv6Address, IPv6Network
-from typing import Any, Iterable, Iterator, Optional, Sequence, Union
+from typing import Any
 
-IpAddress = Union[IPv4Address, IPv6Address]
+type IpAddress = IPv4Address | IPv6Address
 
 _IPV4_MAPPED, _NAT64 = IPv6Network("::ffff:0:0/96"), IPv6Network("64:ff9b::/96")
 # RFC 8215
@@ -41,7 +40,7 @@ def format_address(ip: IpAddress) -> str:
     return f"::ffff:{ip.ipv4_mapped}" if isinstance(ip, IPv6Address) and ip.ipv4_mapped else str(ip)
 
 
-def canonical_ip(text: Any) -> Optional[str]:
+def canonical_ip(text: Any) -> str | None:
     """Return the canonical text of an address, or None if the value is not an address or has a zone."""
     try:
         return format_address(parse_ip(text)) if isinstance(text, str) else None
@@ -67,7 +66,7 @@ def normalize_address(text: str) -> str:
     return f"{canonical_ip(address) or address}{percent}{zone}"
 
 
-def why_address_is_unusable(ip: IpAddress) -> Optional[str]:
+def why_address_is_unusable(ip: IpAddress) -> str | None:
     """Return why no host can be reached at an address, or None if the address is usable."""
     if isinstance(ip, IPv6Address):
         ip = ip.ipv4_mapped or ip

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Collects the names and addresses that a source gives for a node, and finds the member that they may describe."""
 
-from __future__ import annotations
-
 import re
-from typing import Any, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from .addresses import shorten_host
 from .host_templates import find_ip_in_host
@@ -54,7 +53,7 @@ class AliasIndex:
             for alias in node_aliases(node):
                 self._by_short_host.setdefault(shorten_host(host_of(alias.text)), []).append(alias)
 
-    def find_match(self, names: Sequence[str]) -> Optional[Alias]:
+    def find_match(self, names: Sequence[str]) -> Alias | None:
         """Return an alias that matches one of a member's names or hosts, with or without the host's domain."""
         for name in names:
             own = host_of(name)

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a driver may add to the reports on a member table. The reports show it without knowing the driver."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping, Sequence
 from types import MappingProxyType
-from typing import Callable, Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from .results import MemberResult
 
@@ -29,7 +28,7 @@ class BarSegment(NamedTuple):
 
     start: float
     width: float
-    group: Optional[int]
+    group: int | None
     label: str
     title: str
 
@@ -65,11 +64,11 @@ class TableDisplay(NamedTuple):
     notices: Mapping[str, str] = MappingProxyType({})
     summary: str = ""
     outage: str = ""
-    data_bar: Optional[Bar] = None
+    data_bar: Bar | None = None
     samples: Sequence[Sample] = ()
 
 
-def format_bytes(size: Optional[int]) -> str:
+def format_bytes(size: int | None) -> str:
     """Format bytes in decimal units, for a column."""
     if size is None:
         return ""

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses ``host``, ``host:port``, ``[v6]:port`` and URLs."""
 
-from __future__ import annotations
-
 import re
-from typing import Any, NamedTuple, Optional, Sequence
+from collections.abc import Sequence
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from .addresses import canonical_ip
@@ -23,8 +22,8 @@ class Endpoint(NamedTuple):
     """A host with an optional port and URL scheme. An IPv6 ``host`` is stored without brackets."""
 
     host: str
-    port: Optional[int] = None
-    scheme: Optional[str] = None
+    port: int | None = None
+    scheme: str | None = None
 
     @property
     def host_and_port(self) -> str:
@@ -72,7 +71,7 @@ def parse_endpoint(text: str) -> Endpoint:
     return Endpoint(host, parse_port(after[1:]), parts.scheme or None)
 
 
-def try_parse_endpoint(text: str) -> Optional[Endpoint]:
+def try_parse_endpoint(text: str) -> Endpoint | None:
     """Parse like :func:`parse_endpoint`, but return None for text that is not an endpoint."""
     try:
         return parse_endpoint(text)
@@ -108,7 +107,7 @@ def _is_url(text: str) -> bool:
     return endpoint is not None and ("." in endpoint.host or ":" in endpoint.host)
 
 
-def parse_port(value: Any) -> Optional[int]:
+def parse_port(value: Any) -> int | None:
     """Convert an integer or a string of digits to a port number. Return None if the value is not a valid port."""
     if isinstance(value, str) and re.fullmatch(r"[0-9]{1,5}", value):
         value = int(value)

@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The collection's exception classes. The plugins catch them, and prefix each message with the topology's name."""
 
-from __future__ import annotations
-
 import shlex
 import sys
+from collections.abc import Generator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from importlib.util import find_spec
-from typing import Any, Iterator, Mapping, Optional, Sequence
+from typing import Any
 
 from .findings import Code, Finding
 
@@ -34,7 +33,7 @@ class OptionError(ClusterError):
 
 
 @contextmanager
-def options_under(prefix: str) -> Iterator[None]:
+def options_under(prefix: str) -> Generator[None]:
     """Prefix the path in each :class:`OptionError` about a source's ``strategy`` or ``config``."""
     try:
         yield
@@ -50,7 +49,7 @@ class MissingLibraryError(ClusterError):
     :param requirement: the pip requirement, such as ``dnspython>=2.1``.
     """
 
-    def __init__(self, requirement: str, traceback: Optional[str] = None) -> None:
+    def __init__(self, requirement: str, traceback: str | None = None) -> None:
         python = shlex.quote(sys.executable or "python3")
         needs_uv = sys.prefix != sys.base_prefix and not find_spec("pip")  # uv makes virtual environments without pip
         installer = f"uv pip install --python {python}" if needs_uv else f"{python} -m pip install"
@@ -90,12 +89,12 @@ class UnreachableError(ClusterError):
         self,
         cause: str = "",
         *,
-        code: Optional[Code] = None,
+        code: Code | None = None,
         evidence: str = "",
         remedy: str = "",
         silent: bool = False,
-        answers_as: Optional[str] = None,
-        is_down: Optional[bool] = None,
+        answers_as: str | None = None,
+        is_down: bool | None = None,
     ) -> None:
         super().__init__()
         self.finding = Finding(cause, code or self.default_code, remedy, (evidence,) if evidence else ())

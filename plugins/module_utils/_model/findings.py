@@ -6,17 +6,14 @@
 Code reads a finding's fields, never its message. The codes are public, and troubleshooting.rst has an entry for each.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields
-from typing import Any, Optional, TypeVar, Union
+from enum import StrEnum
+from typing import Any, Self
 
-from .reasons import Reason, StringEnum
-
-F = TypeVar("F", bound="Finding")
+from .reasons import Reason
 
 
-class Code(StringEnum):
+class Code(StrEnum):
     """The kind of a finding. ``summary`` is the cause of a finding that gives only evidence."""
 
     summary: str
@@ -155,17 +152,17 @@ class Finding:
     """
 
     cause: str
-    code: Union[Code, Reason]
+    code: Code | Reason
     remedy: str = ""
     evidence: tuple[str, ...] = ()
     nodes: tuple[str, ...] = ()
-    observer: Optional[str] = None
-    action: Optional[str] = None
-    operation: Optional[str] = None
+    observer: str | None = None
+    action: str | None = None
+    operation: str | None = None
     is_fatal: bool = False
 
     @classmethod
-    def from_finding(cls: type[F], finding: Finding, **changes: Any) -> F:
+    def from_finding(cls, finding: Finding, **changes: Any) -> Self:
         """Copy a finding into this class, such as ``Failed.from_finding(error.finding)``."""
         return cls(**{**{one.name: getattr(finding, one.name) for one in fields(Finding)}, **changes})
 
@@ -188,12 +185,12 @@ class Refusal(Finding):
     code: Reason
 
 
-def findings_with_code(code: Code, *causes: Optional[str]) -> tuple[Finding, ...]:
+def findings_with_code(code: Code, *causes: str | None) -> tuple[Finding, ...]:
     """Return a finding for each cause that is not empty."""
     return tuple(Finding(cause, code) for cause in causes if cause)
 
 
-def fault_if(cause: str) -> Optional[Finding]:
+def fault_if(cause: str) -> Finding | None:
     """Return the finding that the cluster has this fault, or None if the cause is empty."""
     return Finding(cause, Code.CLUSTER_FAULT) if cause else None
 

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Graph algorithms on the links between cluster members. Results are sorted, so the input order does not matter."""
 
-from __future__ import annotations
-
-from typing import Collection, Mapping
+from collections.abc import Collection, Mapping
 
 from .observation import View
 

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Data types for the harm that a step would do or did, and for the holds that keep it from being repeated."""
 
-from __future__ import annotations
-
-from typing import Mapping, NamedTuple, Optional
+from collections.abc import Mapping
+from typing import NamedTuple
 
 from .findings import Finding
 from .plan import Action
@@ -43,7 +42,7 @@ class StepKey(NamedTuple):
 
     kind: str
     node: str
-    operation: Optional[str] = None
+    operation: str | None = None
 
 
 class Baseline(NamedTuple):
@@ -95,10 +94,10 @@ class Hold(NamedTuple):
 
     kind: str
     nodes: tuple[str, ...]
-    operation: Optional[str]
+    operation: str | None
     loss: str
     since: float
-    until: Optional[float] = None
+    until: float | None = None
     attempts: int = 1
     mesh: tuple[str, ...] = ()
 

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Templates for the host in a node's name (``config.node_host``), such as ``<hostname>.<service>.<namespace>``."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Collection, Mapping
 from functools import lru_cache
-from typing import Any, Collection, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from .addresses import canonical_ip, normalize_host
 from .errors import OptionError
@@ -50,10 +49,10 @@ class HostTemplate(NamedTuple):
         return any(field in self.fields for field in IP_FIELDS)
 
     def render(self, values: Mapping[str, Any]) -> str:
-        parts = [f"{literal}{values[field]}" for literal, field in zip(self.literals, self.fields)]
+        parts = [f"{literal}{values[field]}" for literal, field in zip(self.literals, self.fields, strict=False)]
         return "".join(parts) + self.literals[-1]
 
-    def match(self, host: str, patterns: Mapping[str, str]) -> Optional[dict[str, str]]:
+    def match(self, host: str, patterns: Mapping[str, str]) -> dict[str, str] | None:
         """Return the value of each placeholder in a host, or None if the host does not fit this template.
 
         :param patterns: a regular expression for each placeholder.
@@ -104,12 +103,12 @@ def dashed_ip(ip: str) -> str:
     return ip.replace(".", "-").replace(":", "-")
 
 
-def ip_from_dashed(label: str) -> Optional[str]:
+def ip_from_dashed(label: str) -> str | None:
     """Return the IP address that a DNS label such as ``10-1-0-7`` stands for, or None."""
     return canonical_ip(label.replace("-", ".")) or canonical_ip(label.replace("-", ":"))
 
 
-def find_ip_in_host(host: str) -> Optional[str]:
+def find_ip_in_host(host: str) -> str | None:
     """Return the IP address from which a host was built, such as ``10.1.0.7`` for ``ip-10-1-0-7.example``, or None."""
     labels = host.split(".")
     candidates = (
@@ -122,7 +121,7 @@ def find_ip_in_host(host: str) -> Optional[str]:
     return next(filter(None, map(ip_from_dashed, candidates)), None)
 
 
-def derive_host_template(host: str, values: Mapping[str, Any]) -> Optional[str]:
+def derive_host_template(host: str, values: Mapping[str, Any]) -> str | None:
     """Return a valid template that gives exactly ``host`` for a node with these values, or None if there is none.
 
     :param host: untrusted, because a node reports it before the cookie is checked.

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The limits on what a source or a program may list. They are checked before the entries are parsed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from .errors import DiscoveryError

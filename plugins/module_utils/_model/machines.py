@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules that decide which members share a machine, and which host of an inventory each member runs on."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
-from typing import AbstractSet, Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
+from typing import Any, NamedTuple
 
 from .addresses import canonical_ip, normalize_host, usable_addresses
 from .endpoints import try_parse_endpoint
@@ -39,7 +38,7 @@ class Identity(NamedTuple):
         return tuple(dict.fromkeys((self.address, *self.advertised)))
 
 
-Keys = Callable[[Identity], AbstractSet[str]]
+type Keys = Callable[[Identity], Set[str]]
 
 
 def identify_members(names: Iterable[str], nodes: Sequence[Node], observation: Observation) -> dict[str, Identity]:
@@ -73,8 +72,8 @@ def machine_in_source(attributes: Mapping[str, Any]) -> str:
 
 def group_by_machine(
     members: Mapping[str, Identity],
-    resolved: Mapping[str, AbstractSet[str]],
-    matches: Optional[Mapping[str, Sequence[str]]] = None,
+    resolved: Mapping[str, Set[str]],
+    matches: Mapping[str, Sequence[str]] | None = None,
 ) -> dict[str, str]:
     """Return a name for each member's machine. Members share a machine if they get the same name.
 
@@ -114,7 +113,7 @@ def group_by_machine(
 def match_machines(
     members: Mapping[str, Identity],
     machines: Mapping[str, Identity],
-    resolved: Optional[Mapping[str, AbstractSet[str]]] = None,
+    resolved: Mapping[str, Set[str]] | None = None,
     by_first_label: bool = True,
 ) -> dict[str, tuple[str, ...]]:
     """Return the machines that match each member. More than one means that the match is ambiguous.
@@ -201,7 +200,7 @@ def _own_endpoints(observation: Observation) -> dict[str, str]:
     return {name: one.endpoint for name, one in details.items() if one.endpoint and counts[one.endpoint] == 1}
 
 
-def _member_address(name: str, node: Optional[Node], client: Optional[str], advertised: Sequence[str]) -> str:
+def _member_address(name: str, node: Node | None, client: str | None, advertised: Sequence[str]) -> str:
     text = (node.address if node else client or next(iter(advertised), None)) or name.rpartition("@")[2]
     endpoint = try_parse_endpoint(text)
     return normalize_host(endpoint.host if endpoint else text)

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Immutable data types for a cluster that keeps its own member table."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import accumulate
 from types import MappingProxyType
-from typing import Any, Iterable, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from .findings import Finding, Refusal
 from .reasons import Reason, Role
@@ -46,11 +45,11 @@ class EmbeddedDatabaseReport(NamedTuple):
     """
 
     system: EmbeddedDatabase
-    partitions: Optional[frozenset[str]] = frozenset()
+    partitions: frozenset[str] | None = frozenset()
     side: frozenset[str] = frozenset()
     apart: frozenset[str] = frozenset()
     is_ignored: bool = False
-    members: Optional[frozenset[str]] = None
+    members: frozenset[str] | None = None
     is_local: bool = False
 
 
@@ -84,7 +83,7 @@ class MemberEntry(NamedTuple):
     state: str
     names: tuple[str, ...] = ()
     voter: bool = True
-    may_be: Optional[str] = None
+    may_be: str | None = None
     start_instructions: str = ""
     added_by_run: bool = False
     start: tuple[tuple[str, str], ...] = ()
@@ -111,12 +110,12 @@ class MemberDetails(NamedTuple):
     ``extra``: the driver's own keys for the member's entry in the result.
     """
 
-    display_name: Optional[str] = None
-    endpoint: Optional[str] = None
-    version: Optional[str] = None
-    lag: Optional[int] = None
-    holds: Optional[Mapping[str, int]] = None
-    raft_index: Optional[int] = None
+    display_name: str | None = None
+    endpoint: str | None = None
+    version: str | None = None
+    lag: int | None = None
+    holds: Mapping[str, int] | None = None
+    raft_index: int | None = None
     extra: Mapping[str, Any] = MappingProxyType({})
 
 
@@ -169,8 +168,8 @@ class MemberTable:
 
     system: str
     entries: tuple[MemberEntry, ...]
-    leader: Optional[str] = None
-    blocker: Optional[Refusal] = None
+    leader: str | None = None
+    blocker: Refusal | None = None
     missing: frozenset[str] = frozenset()
     foreign_nodes: Mapping[str, Finding] = field(default_factory=dict)
     needs_leader: bool = True
@@ -178,11 +177,11 @@ class MemberTable:
     unjoinable: Mapping[str, Refusal] = field(default_factory=dict)
     unremovable: Mapping[str, Refusal] = field(default_factory=dict)
     faults: tuple[Finding, ...] = ()
-    in_progress: Optional[Finding] = None
+    in_progress: Finding | None = None
     fails_over: bool = False
-    data_tolerance: Optional[int] = None
-    outage: Optional[Finding] = None
-    cluster_id: Optional[str] = None
+    data_tolerance: int | None = None
+    outage: Finding | None = None
+    cluster_id: str | None = None
     established: bool = True
     notes: tuple[Finding, ...] = ()
     details: Mapping[str, MemberDetails] = field(default_factory=dict, compare=False)
@@ -190,7 +189,7 @@ class MemberTable:
     extra: Mapping[str, Any] = field(default_factory=dict)
     driver_data: Any = None
     fork_peer: str = ""
-    revision: Optional[DataRevision] = field(default=None, compare=False)
+    revision: DataRevision | None = field(default=None, compare=False)
     broken_links: tuple[Finding, ...] = field(default=(), compare=False)
     has_votes: bool = True
     unassigned_votes: int = 0
@@ -261,7 +260,7 @@ class MemberTable:
         return voters if self.data_tolerance is None else min(voters, self.data_tolerance)
 
 
-def first_blocker(partition: str = "", doubt: str = "") -> Optional[Refusal]:
+def first_blocker(partition: str = "", doubt: str = "") -> Refusal | None:
     """Return the blocker for a partition, or else for another reason not to trust the table. Both may be empty."""
     if partition:
         return Refusal(partition, Reason.PARTITIONED)

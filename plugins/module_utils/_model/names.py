@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Validates, compares and formats the names of nodes."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable
 from functools import lru_cache
-from typing import Any, Iterable, Optional
+from typing import Any
 
 from .addresses import canonical_ip, normalize_host
 from .errors import OptionError
@@ -54,7 +53,7 @@ def has_port(text: str) -> bool:
     return _WITH_PORT.fullmatch(text) is not None
 
 
-def why_host_is_invalid(text: str) -> Optional[str]:
+def why_host_is_invalid(text: str) -> str | None:
     """Return why a host is a malformed IP address or host name, or None if no fault is found."""
     if ":" in text or _DOTTED_NUMBERS.fullmatch(text):
         return None if canonical_ip(text.partition("%")[0]) else "is not a valid IP address"
@@ -97,7 +96,7 @@ def check_basename(option: str, text: Any) -> None:
         )
 
 
-def build_node_name(option: str, basename: Optional[str], host: str) -> str:
+def build_node_name(option: str, basename: str | None, host: str) -> str:
     """Build the name of a node that a strategy found.
 
     :param basename: the part before the ``@``, or None for non-Erlang systems that name nodes by ``host`` alone.

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Data types for nodes and for the result of discovering them from a source."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from functools import cached_property
 from types import MappingProxyType
-from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import Any, NamedTuple
 
 from .findings import Code, Finding
 
@@ -61,17 +60,17 @@ class Node(NamedTuple):
     """
 
     name: str
-    address: Optional[str] = None
+    address: str | None = None
     state: str = READY
     attributes: Mapping[str, Any] = MappingProxyType({})
-    port: Optional[int] = None
+    port: int | None = None
     port_is_hint: bool = False
-    scheme: Optional[str] = None
-    peer_port: Optional[int] = None
-    peer_address: Optional[str] = None
+    scheme: str | None = None
+    peer_port: int | None = None
+    peer_address: str | None = None
 
     @property
-    def known_port(self) -> Optional[int]:
+    def known_port(self) -> int | None:
         """The node's port, or None if the port is unset or may belong to another protocol (``port_is_hint``)."""
         return None if self.port_is_hint else self.port
 
@@ -108,7 +107,7 @@ class SourceListing(NamedTuple):
 
     label: str
     names: frozenset[str]
-    basename: Optional[str] = None
+    basename: str | None = None
     sets_scope: bool = False
     include_not_ready: bool = False
     allow_empty: bool = False
@@ -137,7 +136,7 @@ class Discovery:
     status: str
     problems: tuple[Finding, ...] = ()
     authoritative: bool = True
-    ttl: Optional[float] = None
+    ttl: float | None = None
     answers: tuple[DnsAnswerMetadata, ...] = ()
     still_running: frozenset[str] = frozenset()
     samples: bool = False
@@ -152,9 +151,7 @@ class Discovery:
         return cls(_deduplicate_nodes_by_name(nodes), COMPLETE, (), authoritative)
 
     @classmethod
-    def partial(
-        cls, nodes: Sequence[Node], reasons: Sequence[Union[Finding, str]], authoritative: bool = True
-    ) -> Discovery:
+    def partial(cls, nodes: Sequence[Node], reasons: Sequence[Finding | str], authoritative: bool = True) -> Discovery:
         """Build a discovery with an incomplete node list. It allows adding members, but never removing them."""
         if not reasons:
             raise ValueError("a partial discovery needs at least one reason")
@@ -163,7 +160,7 @@ class Discovery:
         )
 
     @classmethod
-    def failed(cls, reasons: Sequence[Union[Finding, str]], authoritative: bool = True) -> Discovery:
+    def failed(cls, reasons: Sequence[Finding | str], authoritative: bool = True) -> Discovery:
         """Build the result of a failed discovery. The result has no nodes, and the planner rejects it."""
         if not reasons:
             raise ValueError("a failed discovery needs at least one reason")
@@ -171,8 +168,8 @@ class Discovery:
 
     def derive(
         self,
-        nodes: Optional[Sequence[Node]] = None,
-        problems: Sequence[Union[Finding, str]] = (),
+        nodes: Sequence[Node] | None = None,
+        problems: Sequence[Finding | str] = (),
         reword: Callable[[Finding], Finding] = lambda problem: problem,
         **details: Any,
     ) -> Discovery:
@@ -226,7 +223,7 @@ class Discovery:
         return any(one.is_generated for one in self.possible_sources(member) or (self,))
 
 
-def _as_findings(reasons: Sequence[Union[Finding, str]], code: Code) -> tuple[Finding, ...]:
+def _as_findings(reasons: Sequence[Finding | str], code: Code) -> tuple[Finding, ...]:
     return tuple(one if isinstance(one, Finding) else Finding(one, code) for one in reasons)
 
 

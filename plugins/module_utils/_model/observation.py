@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Data types for the observed state of a cluster: each member's peers, and the unreachable nodes."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Set
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import combinations
-from typing import AbstractSet, Mapping, Optional
 
 from .errors import UnreachableError
 from .findings import Code, Finding
@@ -37,14 +35,14 @@ class View:
 
     observer: str
     peers: frozenset[str]
-    synced: Optional[frozenset[str]] = None
+    synced: frozenset[str] | None = None
     down: frozenset[str] = frozenset()
     stopping: bool = False
     hidden: bool = False
     rejoined: bool = False
     holds: frozenset[str] = frozenset()
     partly_replicated: frozenset[tuple[str, str]] = frozenset()
-    table: Optional[EmbeddedDatabaseReport] = None
+    table: EmbeddedDatabaseReport | None = None
     busy: str = ""
     fragile: str = ""
 
@@ -79,7 +77,7 @@ class Unreachable(Finding):
 
     code: Code = Code.UNREACHABLE
     silent: bool = False
-    answers_as: Optional[str] = None
+    answers_as: str | None = None
     is_down: bool = False
     phase: str = ""
     refused: bool = False
@@ -109,7 +107,7 @@ class Observation:
 
     views: Mapping[str, View]
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
-    member_table: Optional[MemberTable] = None
+    member_table: MemberTable | None = None
     incarnations: Mapping[str, str] = field(default_factory=dict, compare=False)
     silent_members: frozenset[str] = frozenset()
     uptimes: Mapping[str, float] = field(default_factory=dict, compare=False)
@@ -216,7 +214,7 @@ class Observation:
         return disagreements
 
     @cached_property
-    def disagreement_message(self) -> Optional[str]:
+    def disagreement_message(self) -> str | None:
         """A message naming the first two members whose member lists differ, or None if all agree."""
         return (
             " and ".join(min(self.disagreeing_members.items())) + f" {DISAGREEMENT_TEXT}"
@@ -231,7 +229,7 @@ class Observation:
         both_run = other.observer in one.connected_peers and one.observer in other.connected_peers
         return not both_run or one.peers | {one.observer} != other.peers | {other.observer}
 
-    def with_added_members(self, ids: AbstractSet[str]) -> Observation:
+    def with_added_members(self, ids: Set[str]) -> Observation:
         """Return a copy in which the members with these IDs are marked as added by an earlier run."""
         if not self.member_table or not ids:
             return self

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Data types for the option declarations of strategies and drivers, and for a topology's validated settings."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Callable, Collection, Iterable, Iterator, Mapping, Optional, Sequence
+from typing import Any
 
 from .display import Column, TableDisplay
 from .errors import OptionError
@@ -17,7 +16,7 @@ from .reasons import BaseOperation
 from .results import MemberTableResult
 from .suggestions import did_you_mean, join_problems, suggest_option
 
-Spec = Mapping[str, Mapping[str, Any]]
+type Spec = Mapping[str, Mapping[str, Any]]
 """An Ansible argument spec."""
 
 CALLS = ("connect", "disconnect", "list_nodes")
@@ -43,9 +42,9 @@ class Option:
     default: Any = None
     required: bool = False
     choices: tuple[str, ...] = ()
-    elements: Optional[str] = None
+    elements: str | None = None
     no_log: bool = False
-    options: Optional[Spec] = None
+    options: Spec | None = None
     may_be_empty: bool = False
     check: Callable[[str, Any], object] = accept_any_value
 
@@ -57,7 +56,7 @@ class Option:
         return {"type": kind, **{key: value for key, value in entry.items() if value}}
 
 
-def port_option(default: Optional[int] = None) -> Option:
+def port_option(default: int | None = None) -> Option:
     return Option("int", default, check=_check_port)
 
 
@@ -117,7 +116,7 @@ def accept_any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> None:
     """Accept any nodes. This is the default for a driver's ``check_nodes``."""
 
 
-def refuse_overridden_ports(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> None:
+def refuse_overridden_ports(option: str, port: int | None, listed: Mapping[str, int | None]) -> None:
     """Raise :class:`OptionError` if the port in ``driver_config`` contradicts the port of a node in a static list."""
     names = [name for name, own in listed.items() if port and own not in (None, port)]
     if names:
@@ -132,7 +131,7 @@ def unsupported_for_any_config(config: Mapping[str, Any]) -> bool:
     return False
 
 
-HostAdvice = Callable[[Mapping[str, Any], Node, str], str]
+type HostAdvice = Callable[[Mapping[str, Any], Node, str], str]
 """Takes a config, a listed node and the host in its real name. Returns the change that makes the names match, or ""."""
 
 
@@ -211,7 +210,7 @@ class DriverOptions(Options):
     operations: tuple[BaseOperation, ...] = ()
     columns: tuple[Column, ...] = ()
     metrics: Mapping[str, str] = field(default_factory=dict)
-    display: Optional[Callable[[MemberTableResult, Mapping[str, str]], Optional[TableDisplay]]] = None
+    display: Callable[[MemberTableResult, Mapping[str, str]], TableDisplay | None] | None = None
 
 
 def check_known_choice(option: str, value: Any, known: Collection[str]) -> None:
@@ -306,10 +305,10 @@ class Topology:
     driver: str
     driver_config: Mapping[str, Any]
     policy: Policy
-    connect: Optional[Sequence[Any]] = None
-    disconnect: Optional[Sequence[Any]] = None
-    list_nodes: Optional[Sequence[Any]] = None
-    paused_until: Optional[float] = None
+    connect: Sequence[Any] | None = None
+    disconnect: Sequence[Any] | None = None
+    list_nodes: Sequence[Any] | None = None
+    paused_until: float | None = None
     overrides: Mapping[str, Mapping[str, Any]] = field(default_factory=dict, compare=False)
     warnings: tuple[str, ...] = ()
 

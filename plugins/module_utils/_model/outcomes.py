@@ -3,10 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The possible outcomes of an action."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import Union
 
 from .findings import Code, Finding
 
@@ -46,7 +43,7 @@ class Unknown:
     reason: str
 
 
-Outcome = Union[Done, Failed, Pending, Unknown]
+type Outcome = Done | Failed | Pending | Unknown
 
 
 def was_performed(outcome: Outcome) -> bool:

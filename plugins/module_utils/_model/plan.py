@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Data types for a plan of membership changes and for its actions."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Callable, NamedTuple, Optional, Sequence, Tuple
+from typing import NamedTuple
 
 from .findings import Finding
 from .reasons import BaseOperation, Reason
@@ -34,22 +33,22 @@ class Action(NamedTuple):
     kind: str
     node: str
     reason: Reason
-    observer: Optional[str] = None
-    refused: Optional[str] = None
+    observer: str | None = None
+    refused: str | None = None
     detail: str = ""
     rejoin: bool = False
-    operation: Optional[BaseOperation] = None
+    operation: BaseOperation | None = None
     is_replaced: bool = False
-    finding: Optional[Finding] = None
+    finding: Finding | None = None
     is_draining: bool = False
 
     @property
-    def operation_name(self) -> Optional[str]:
+    def operation_name(self) -> str | None:
         """The name of the action's member table operation, such as ``promote``, for results and events."""
         return self.operation.value if self.operation else None
 
 
-Stage = Tuple[Action, ...]
+type Stage = tuple[Action, ...]
 """Actions that may run concurrently. The next stage starts after they are done and verified."""
 
 

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The policy: the safety limits on changes to a cluster, such as which members may be pruned and how many."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, fields, replace
 from fnmatch import fnmatchcase
-from typing import Any, Callable, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from .nodes import Discovery
 
@@ -59,7 +58,7 @@ class AbsenceEvidence:
     elapsed: Mapping[str, float] = field(default_factory=dict)
     claimed: Mapping[str, str] = field(default_factory=dict)
     known: Mapping[str, str] = field(default_factory=dict)
-    clock: Optional[Callable[[float], str]] = field(default=None, repr=False, compare=False)
+    clock: Callable[[float], str] | None = field(default=None, repr=False, compare=False)
     state_problem: str = ""
     no_timers: str = ""
     ran_on: Mapping[str, str] = field(default_factory=dict)
@@ -87,7 +86,7 @@ class PolicyOption(NamedTuple):
 
     type: str
     default: Any
-    limits: Optional[tuple[float, float]] = None
+    limits: tuple[float, float] | None = None
     choices: tuple[str, ...] = ()
     may_be_unset: bool = False
     is_driver_specific: bool = False
@@ -117,7 +116,7 @@ class Policy:
     """
 
     prune: bool = _option("bool", True)
-    prune_live: Optional[bool] = _option("bool", None)
+    prune_live: bool | None = _option("bool", None)
     confirmations: int = _option("int", 2, limits=(1, 100))
     confirmation_interval: float = _option(DURATION, 2.0, limits=(0, SECONDS_PER_DAY))
     max_prune: str = _option("str", "34%")
@@ -143,7 +142,7 @@ class Policy:
     joins_published: bool = False
     scope_of_nodes: bool = False
     written_scopes: tuple[tuple[str, ...], ...] = field(default=((),), compare=False)
-    remove: Optional[tuple[str, ...]] = None
+    remove: tuple[str, ...] | None = None
     protected_members: frozenset[str] = frozenset()
     unplaced: tuple[str, ...] = ()
 

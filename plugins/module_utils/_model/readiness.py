@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The state of a cluster's replicas and leaders, which is used to decide whether a member may be stopped."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Mapping, Set
 from dataclasses import dataclass, field
-from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Optional
+from typing import NamedTuple
 
 from .findings import Code, Finding, Refusal
 from .member_table import quorum_size
@@ -65,7 +64,7 @@ class StopRisk(Finding):
         cls,
         member: str,
         cause: str,
-        reason: Optional[Reason] = None,
+        reason: Reason | None = None,
         is_lasting: bool = False,
         loses: tuple[str, ...] = (),
         loses_majority: bool = False,
@@ -79,7 +78,7 @@ class StopRisk(Finding):
         return self.nodes[0]
 
     @property
-    def refusal(self) -> Optional[Refusal]:
+    def refusal(self) -> Refusal | None:
         return Refusal(self.cause, self.code) if isinstance(self.code, Reason) else None
 
 
@@ -109,7 +108,7 @@ class ReplicationState:
     lag_causes: Mapping[str, str] = field(default_factory=dict)
     risks: tuple[StopRisk, ...] = ()
     start_risks: tuple[StopRisk, ...] = ()
-    joint_risks: Optional[Callable[[AbstractSet[str]], Iterable[StopRisk]]] = field(default=None, compare=False)
+    joint_risks: Callable[[Set[str]], Iterable[StopRisk]] | None = field(default=None, compare=False)
     maybe_running: frozenset[str] = frozenset()
     cut_off_causes: Mapping[str, str] = field(default_factory=dict)
     restart_first: frozenset[str] = frozenset()
@@ -124,7 +123,7 @@ class HandBack(NamedTuple):
     """
 
     problem: str = ""
-    move: Optional[tuple[str, str]] = None
+    move: tuple[str, str] | None = None
     delay: float = 0.0
 
 
@@ -135,6 +134,6 @@ class ServerProcess(NamedTuple):
     ``pending_restart``: a message about the changed settings that the process does not use yet.
     """
 
-    run_id: Optional[str] = None
-    version: Optional[str] = None
-    pending_restart: Optional[str] = None
+    run_id: str | None = None
+    version: str | None = None
+    pending_restart: str | None = None

@@ -6,22 +6,10 @@
 Results, events, state files and filters use the enums' string values, because ansible-core accepts only plain strings.
 """
 
-from __future__ import annotations
-
-from enum import Enum
+from enum import StrEnum
 
 
-class StringEnum(str, Enum):
-    """A string enum that prints as its value on every Python version, like ``enum.StrEnum`` in Python 3.11."""
-
-    def __str__(self) -> str:
-        return str(self.value)
-
-    def __format__(self, spec: str) -> str:
-        return format(self.value, spec)
-
-
-class Reason(StringEnum):
+class Reason(StrEnum):
     """The reason for an action in a plan."""
 
     # Why a node is connected or pruned.
@@ -92,7 +80,7 @@ class Reason(StringEnum):
     UNSUPPORTED = "unsupported"
 
 
-class BaseOperation(StringEnum):
+class BaseOperation(StrEnum):
     """The base of the enums of membership operations, which are named as in the clustered system's own manual.
 
     ``infinitive``, ``past``: the operation's verb in messages, which append a node's name.
@@ -118,7 +106,7 @@ class Operation(BaseOperation):
     FORGET = "forget", "forget", "forgot"
 
 
-class Role(StringEnum):
+class Role(StrEnum):
     """The roles that reports interpret. A driver may use others. MEMBER is for systems whose members are all equal."""
 
     LEADER = "leader"
@@ -129,7 +117,7 @@ class Role(StringEnum):
     REPLICA = "replica"
 
 
-class Verdict(StringEnum):
+class Verdict(StrEnum):
     """A topology's health in one word. If several verdicts apply, the one defined first is reported."""
 
     DISCOVERY_FAILED = "discovery_failed"

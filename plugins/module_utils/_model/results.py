@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The types of the modules' results, which runs write and reports read."""
 
-from __future__ import annotations
-
-from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, TypedDict
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple, TypedDict
 
 
 class ModuleResult(NamedTuple):
@@ -18,33 +17,33 @@ class ModuleResult(NamedTuple):
 class NodePairResult(TypedDict):
     """A connect or prune between two nodes, as listed in the result keys ``connected`` and ``pruned``."""
 
-    observer: Optional[str]
+    observer: str | None
     node: str
 
 
 class RefusalResult(TypedDict):
     node: str
-    action: Optional[str]
-    operation: Optional[str]
+    action: str | None
+    operation: str | None
     reason: str
 
 
 class OverrideResult(TypedDict):
     """The extra variables, as JSON text, that make one run take steps that were refused."""
 
-    action: Optional[str]
+    action: str | None
     reason: str
-    nodes: List[str]
-    gives_up: List[str]
+    nodes: list[str]
+    gives_up: list[str]
     variables: str
 
 
 class RefusalCause(TypedDict):
     """A group of nodes whose actions were refused for the same cause, and the explanation of that cause."""
 
-    action: Optional[str]
+    action: str | None
     reason: str
-    nodes: List[str]
+    nodes: list[str]
     detail: str
 
 
@@ -52,11 +51,11 @@ class FindingResult(TypedDict):
     """One entry of the result key ``findings``: the fields of a ``Finding``, and its ``message`` for people."""
 
     code: str
-    nodes: List[str]
-    observer: Optional[str]
-    action: Optional[str]
-    operation: Optional[str]
-    evidence: List[str]
+    nodes: list[str]
+    observer: str | None
+    action: str | None
+    operation: str | None
+    evidence: list[str]
     cause: str
     remedy: str
     fatal: bool
@@ -65,9 +64,9 @@ class FindingResult(TypedDict):
 
 class PlannedAction(TypedDict):
     action: str
-    operation: Optional[str]
+    operation: str | None
     node: str
-    observer: Optional[str]
+    observer: str | None
     reason: str
 
 
@@ -82,9 +81,9 @@ class Step(TypedDict):
 
     stage: int
     verb: str
-    operation: Optional[str]
+    operation: str | None
     node: str
-    observer: Optional[str]
+    observer: str | None
     state: str
     reason: str
     progress: str
@@ -92,10 +91,10 @@ class Step(TypedDict):
 
 class RunEvent(TypedDict):
     event: str
-    node: Optional[str]
+    node: str | None
     reason: str
-    observer: Optional[str]
-    operation: Optional[str]
+    observer: str | None
+    operation: str | None
 
 
 class VerdictEvent(RunEvent):
@@ -115,14 +114,14 @@ class StoredEvent(TimedEvent):
     """An event that the state has recorded. ``by`` is the kind of run that caused it, or None if no run did."""
 
     id: str
-    by: Optional[str]
+    by: str | None
 
 
 class PastEvent(TimedEvent):
     """An entry of the history. ``run`` identifies the process and host of the run that recorded it."""
 
     run: str
-    by: Optional[str]
+    by: str | None
 
 
 class PastChange(RunEvent):
@@ -136,10 +135,10 @@ class HoldResult(TypedDict):
     """A step that did harm. ``until`` is None if only a person can clear the hold."""
 
     action: str
-    operation: Optional[str]
-    nodes: List[str]
+    operation: str | None
+    nodes: list[str]
     since: str
-    until: Optional[str]
+    until: str | None
     detail: str
 
 
@@ -152,7 +151,7 @@ class SupersededResult(TypedDict):
 
     by: str
     is_older: bool
-    running: Optional[List[str]]
+    running: list[str] | None
 
 
 class StateSummary(TypedDict):
@@ -162,16 +161,16 @@ class StateSummary(TypedDict):
     ``scheduled``: when a scheduled run last used the state. ``lasts``: whether later runs will find the state.
     """
 
-    folder: Optional[str]
-    location: Optional[str]
+    folder: str | None
+    location: str | None
     lasts: bool
-    scheduled: Optional[str]
-    schedule_version: Optional[str]
-    missing: Dict[str, str]
-    paused: Optional[str]
-    holds: List[HoldResult]
-    changed: Optional[str]
-    superseded: Optional[SupersededResult]
+    scheduled: str | None
+    schedule_version: str | None
+    missing: dict[str, str]
+    paused: str | None
+    holds: list[HoldResult]
+    changed: str | None
+    superseded: SupersededResult | None
 
 
 class MemberResult(TypedDict):
@@ -187,45 +186,45 @@ class MemberResult(TypedDict):
     name: str
     id: str
     state: str
-    voter: Optional[bool]
-    start: Dict[str, str]
+    voter: bool | None
+    start: dict[str, str]
     role: str
     display_name: str
-    endpoint: Optional[str]
-    version: Optional[str]
-    lag: Optional[int]
-    holds: Optional[Dict[str, int]]
-    db_size: Optional[int]
-    caught_up: Optional[bool]
-    weight: Optional[int]
-    pending_restart: Optional[str]
-    restart_first: Optional[bool]
-    raft_term: Optional[int]
-    raft_index: Optional[int]
-    memory_used: Optional[int]
-    memory_limit: Optional[int]
-    link: Optional[str]
-    serving: Optional[bool]
+    endpoint: str | None
+    version: str | None
+    lag: int | None
+    holds: dict[str, int] | None
+    db_size: int | None
+    caught_up: bool | None
+    weight: int | None
+    pending_restart: str | None
+    restart_first: bool | None
+    raft_term: int | None
+    raft_index: int | None
+    memory_used: int | None
+    memory_limit: int | None
+    link: str | None
+    serving: bool | None
 
 
 class ShardResult(TypedDict):
     """One shard in the result key ``table``. ``slots`` has the first and the last slot of each range."""
 
     primary: str
-    replicas: List[str]
-    synced_replicas: List[str]
-    slots: List[List[int]]
+    replicas: list[str]
+    synced_replicas: list[str]
+    slots: list[list[int]]
 
 
 class MemberTableResult(TypedDict):
     """The result key ``table``. ``tolerance`` is the number of further voter failures that the cluster tolerates."""
 
     system: str
-    leader: Optional[str]
-    quorum: Optional[int]
+    leader: str | None
+    quorum: int | None
     tolerance: int
-    shards: Optional[List[ShardResult]]
-    members: List[MemberResult]
+    shards: list[ShardResult] | None
+    members: list[MemberResult]
 
 
 class Diff(TypedDict):
@@ -239,28 +238,28 @@ class CommonModuleResultKeys(TypedDict):
     """The result keys that ``membership`` and ``membership_info`` have in common."""
 
     time: str
-    verdict: Optional[str]
-    verdict_reasons: List[str]
+    verdict: str | None
+    verdict_reasons: list[str]
     converged: bool
     status: str
-    reasons: List[str]
-    desired: List[str]
-    not_ready: List[str]
-    members: List[str]
-    missing: List[str]
-    extra: List[str]
-    views: Dict[str, List[str]]
-    islands: List[List[str]]
-    refused: List[RefusalResult]
-    refusal_causes: List[RefusalCause]
-    removable: List[str]
-    overrides: List[OverrideResult]
-    unreachable_nodes: Dict[str, str]
-    findings: List[FindingResult]
-    timings: Dict[str, float]
-    picture: List[str]
+    reasons: list[str]
+    desired: list[str]
+    not_ready: list[str]
+    members: list[str]
+    missing: list[str]
+    extra: list[str]
+    views: dict[str, list[str]]
+    islands: list[list[str]]
+    refused: list[RefusalResult]
+    refusal_causes: list[RefusalCause]
+    removable: list[str]
+    overrides: list[OverrideResult]
+    unreachable_nodes: dict[str, str]
+    findings: list[FindingResult]
+    timings: dict[str, float]
+    picture: list[str]
     keeps_table: bool
-    table: Optional[MemberTableResult]
+    table: MemberTableResult | None
     memory: StateSummary
 
 
@@ -272,7 +271,7 @@ class ExplanationLine(TypedDict):
 
     part: str
     text: str
-    good: Optional[bool]
+    good: bool | None
 
 
 class NodeExplanation(TypedDict):
@@ -281,8 +280,8 @@ class NodeExplanation(TypedDict):
     ``nodes``: the node names that match the user's query. An explanation is given only if exactly one matches.
     """
 
-    nodes: List[str]
-    lines: List[ExplanationLine]
+    nodes: list[str]
+    lines: list[ExplanationLine]
 
 
 class StopReason(TypedDict):
@@ -299,36 +298,36 @@ class OkToStop(TypedDict):
     """
 
     ok: bool
-    reasons: List[StopReason]
-    warnings: List[str]
-    maintenance_until: Optional[str]
-    names: List[str]
-    hosts: List[str]
+    reasons: list[StopReason]
+    warnings: list[str]
+    maintenance_until: str | None
+    names: list[str]
+    hosts: list[str]
 
 
 class InfoResult(CommonModuleResultKeys):
     """The result of ``membership_info``."""
 
     changed: bool
-    plan: List[PlannedAction]
+    plan: list[PlannedAction]
     changes: Sequence[PastChange]
     history: Sequence[PastEvent]
-    changing: Optional[str]
+    changing: str | None
     ok_to_stop: Mapping[str, OkToStop]
 
 
 class NodeIdentity(TypedDict):
     """The names and hosts of a node, as in ``OkToStop``."""
 
-    names: List[str]
-    hosts: List[str]
+    names: list[str]
+    hosts: list[str]
 
 
 class Identities(TypedDict):
     """The result key ``identities``. A node that replaces a member under the same name is in both parts."""
 
-    added: Dict[str, NodeIdentity]
-    removed: Dict[str, NodeIdentity]
+    added: dict[str, NodeIdentity]
+    removed: dict[str, NodeIdentity]
 
 
 class AwaitedNode(NodeIdentity):
@@ -354,7 +353,7 @@ class WaitStatus(TypedDict):
     ``may_clear``: whether a failure of the run is due to the source or to unresponsive nodes.
     """
 
-    nodes: Dict[str, AwaitedNode]
+    nodes: dict[str, AwaitedNode]
     may_lag: bool
     may_clear: bool
 
@@ -363,14 +362,14 @@ class MembershipResult(CommonModuleResultKeys):
     """The result of ``membership``."""
 
     changed: bool
-    connected: List[NodePairResult]
-    pruned: List[NodePairResult]
-    steps: List[Step]
+    connected: list[NodePairResult]
+    pruned: list[NodePairResult]
+    steps: list[Step]
     events: Sequence[RunEvent]
     identities: Identities
-    busy: Optional[str]
+    busy: str | None
     rounds: int
-    unknown_names: List[str]
+    unknown_names: list[str]
     waiting_events: int
     diff: Diff
 
@@ -379,7 +378,7 @@ class TaskResult(InfoResult, MembershipResult):
     """All keys of a registered result of either module, including the optional keys and those that Ansible adds."""
 
     story: NodeExplanation
-    failed_on: List[str]
+    failed_on: list[str]
     failed: bool
     unreachable: bool
     msg: str

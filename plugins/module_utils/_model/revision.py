@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The git commit from which a node list comes, and its order relative to other commits. Uses no I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from enum import Enum
-from typing import NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 _TIME, _EDITED, _LACKS_EDIT = "t", "e", "lacks"
 
@@ -60,7 +59,7 @@ class Revision(NamedTuple):
         return "-".join(map(str, (commit, f"{time}{_EDITED * self.is_edited}", int(is_merged), self.horizon, *history)))
 
     @classmethod
-    def from_text(cls, text: str) -> Optional[Revision]:
+    def from_text(cls, text: str) -> Revision | None:
         try:
             commit, time, is_merged, horizon, *history = text.split("-")
             return cls(

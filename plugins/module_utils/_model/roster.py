@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The roster: the members of a cluster as the events have announced them."""
 
-from __future__ import annotations
-
-from typing import Mapping, NamedTuple, Optional
+from collections.abc import Mapping
+from typing import NamedTuple
 
 JOINED, LEFT, FAILED, RECOVERED = "member_joined", "member_left", "member_failed", "member_recovered"
 MEMBER_EVENTS = (JOINED, LEFT, FAILED, RECOVERED)
@@ -30,7 +29,7 @@ class KnownMember(NamedTuple):
         return self.id == other.id or not (self.id and other.id)
 
 
-Roster = Mapping[str, KnownMember]
+type Roster = Mapping[str, KnownMember]
 
 
 class RosterChange(NamedTuple):
@@ -39,8 +38,8 @@ class RosterChange(NamedTuple):
     event: str
     node: str
     reason: str
-    before: Optional[KnownMember]
-    after: Optional[KnownMember]
+    before: KnownMember | None
+    after: KnownMember | None
 
     @property
     def is_loss(self) -> bool:

@@ -6,8 +6,6 @@
 The stages are name, route, port, TLS, login, identity and cluster. A finding reports the first one that failed.
 """
 
-from __future__ import annotations
-
 from .findings import Code
 
 

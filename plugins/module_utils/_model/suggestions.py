@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds "did you mean" suggestions for misspelt names."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from difflib import SequenceMatcher
 from itertools import zip_longest
-from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
+from typing import Any
 
-Spec = Mapping[str, Mapping[str, Any]]
+type Spec = Mapping[str, Mapping[str, Any]]
 
 MAX_TYPO_EDITS = 2
 """The maximum number of edits at which a name counts as a typo of another."""
@@ -41,7 +40,7 @@ def edit_distance(one: str, other: str) -> int:
     return min(replaced, sum(max(len(old), len(new)) for old, new in changes) - moved)
 
 
-def closest_name(name: str, known: Iterable[str], most: Optional[int] = None) -> Optional[str]:
+def closest_name(name: str, known: Iterable[str], most: int | None = None) -> str | None:
     """Return the known name with the smallest edit distance, ignoring case. Ties are broken alphabetically.
 
     :param most: the maximum number of edits. The default is a third of the name's length, and at least two. By default

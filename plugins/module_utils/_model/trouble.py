@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Trouble: a problem that has lasted so long that a person should hear of it."""
 
-from __future__ import annotations
-
-from typing import Mapping, NamedTuple
+from collections.abc import Mapping
+from typing import NamedTuple
 
 BEGAN, ENDED = TROUBLE_EVENTS = "trouble_began", "trouble_ended"
 

@@ -7,11 +7,10 @@ Only reliable discoveries, called polls, are counted: they must be complete, fre
 module also detects sources that list only some of their nodes in each answer.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Sequence, Set
 from dataclasses import dataclass, field
 from math import ceil
-from typing import AbstractSet, Iterable, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from .._model.nodes import COMPLETE, Discovery, DnsAnswerMetadata
 from .._model.policy import AbsenceEvidence
@@ -55,7 +54,7 @@ class MissingMember(NamedTuple):
 
     counted_from: float
     since: float
-    ran: Optional[bool] = None
+    ran: bool | None = None
 
 
 class OmissionOfRunningMember(NamedTuple):
@@ -79,14 +78,14 @@ class PollHistory:
     """
 
     counted: float = 0.0
-    last: Optional[float] = None
+    last: float | None = None
     answers: Sequence[DnsAnswerMetadata] = ()
     missing: dict[str, MissingMember] = field(default_factory=dict)
     lists: list[NodeListSnapshot] = field(default_factory=list)
     returns: list[OmissionOfRunningMember] = field(default_factory=list)
-    sampled_until: Optional[float] = None
+    sampled_until: float | None = None
     proof: str = ""
-    stops: dict[str, Optional[float]] = field(default_factory=dict)
+    stops: dict[str, float | None] = field(default_factory=dict)
 
     @property
     def nodes_in_last_poll(self) -> frozenset[str]:
@@ -109,7 +108,7 @@ class AbsenceCounter:
         period: float,
         caches: CachedDnsAnswerDetector,
         samples: bool,
-        polls: Optional[PollHistory] = None,
+        polls: PollHistory | None = None,
         may_be_empty: bool = False,
     ) -> None:
         self._period = period
@@ -168,7 +167,7 @@ class AbsenceCounter:
             if refilled.intersection(discovery.possible_sources(name)):
                 polls.missing[name] = polls.missing[name]._replace(counted_from=polls.counted)
 
-    def record_members(self, members: AbstractSet[str], alive: AbstractSet[str], was_poll: bool) -> None:
+    def record_members(self, members: Set[str], alive: Set[str], was_poll: bool) -> None:
         """Record the cluster's members, as observed right after a discovery.
 
         A node's absence timer runs only while the node is a member. A new node that reuses the name of a former member
@@ -190,7 +189,7 @@ class AbsenceCounter:
             for name in members - polls.nodes_in_last_poll - polls.missing.keys():
                 polls.missing[name] = MissingMember(polls.counted, polls.last, False)
 
-    def record_stops(self, alive: AbstractSet[str]) -> None:
+    def record_stops(self, alive: Set[str]) -> None:
         """Record which unlisted members of a table run, so that the delay starts again for one that stops."""
         polls = self.polls
         stops = {name: polls.counted if at is None else at for name, at in polls.stops.items() if name in polls.missing}

@@ -7,10 +7,8 @@ Some sources return samples: each answer looks complete but lists only some memb
 Map, Consul over UDP). A cache may return the same answer twice. Neither case proves that a member is gone.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Sequence
 from operator import attrgetter
-from typing import Iterable, Optional, Sequence
 
 from .._model.nodes import Discovery, DnsAnswerMetadata
 
@@ -102,7 +100,7 @@ def seconds_until_cache_expires(later: Discovery, before: Discovery) -> float:
     return max(_MIN_QUERY_GAP, *(one.ttl for one in later.answers)) + _MARGIN_SECONDS
 
 
-def merge_partial_discoveries(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
+def merge_partial_discoveries(discoveries: Sequence[Discovery]) -> Discovery | None:
     """Merge discoveries if they show that the source lists only some of its nodes in each answer.
 
     The evidence is two complete discoveries that each list a node which the other omits.
@@ -112,7 +110,7 @@ def merge_partial_discoveries(discoveries: Sequence[Discovery]) -> Optional[Disc
     for index, one in enumerate(discoveries):
         for other in discoveries[:index]:
             # One source's nodes can hide the differences between another source's answers.
-            by_source = ((new.names, old.names) for new, old in zip(one.listings, other.listings))
+            by_source = ((new.names, old.names) for new, old in zip(one.listings, other.listings, strict=False))
             for later, before in ((one.names, other.names), *by_source):
                 if later - before and before - later:
                     return _merge_discoveries(discoveries, min(before - later), min(later - before))

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The checks that can block a planned change: a pause, a hold, a pending change, a new cluster and others."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from .._model.harm import BrokenPath, HoldStatus, StepKey
 from .._model.plan import CONNECT, PRUNE, REFUSE, Action
@@ -49,17 +48,17 @@ class ChangeBlockers:
     ``superseded``: set if this copy of the project is behind. It then prunes no member.
     """
 
-    paused: Optional[str]
-    pending_change: Optional[str]
+    paused: str | None
+    pending_change: str | None
     recent_connects: Mapping[str, int]
-    new_cluster: Optional[str]
+    new_cluster: str | None
     maintenance: Mapping[str, str]
-    table_maintenance: Optional[str]
-    out_of_reach: Optional[str]
+    table_maintenance: str | None
+    out_of_reach: str | None
     is_mesh: bool
     holds: Sequence[HoldStatus]
     broken_paths: Sequence[BrokenPath]
-    superseded: Optional[Superseded]
+    superseded: Superseded | None
 
     @property
     def may_settle_pending_change(self) -> bool:

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compares a cluster with what it had before a run's steps, and decides whether those steps caused a loss."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Sequence, Set
 from itertools import combinations
-from typing import AbstractSet, Iterable, Optional, Sequence
 
 from .._model.graph import find_connected_groups, missing_links, missing_links_within_connected_groups, vertex_cover
 from .._model.harm import SILENT, Baseline, BrokenPath, Harm, Hold, StepKey
@@ -24,7 +22,7 @@ def is_connect_harmless(rules: Rules, observation: Observation) -> bool:
 
 
 def take_baseline(
-    before: Observation, listed: AbstractSet[str], actions: Sequence[Action], earlier: Iterable[StepKey], at: float
+    before: Observation, listed: Set[str], actions: Sequence[Action], earlier: Iterable[StepKey], at: float
 ) -> Baseline:
     """Summarize the cluster as it was before the actions.
 
@@ -60,7 +58,7 @@ def take_baseline(
     )
 
 
-def drop_retired_voters(baseline: Baseline, listed: AbstractSet[str], now: Observation) -> Baseline:
+def drop_retired_voters(baseline: Baseline, listed: Set[str], now: Observation) -> Baseline:
     """Return the baseline without the unlisted voters that were removed by no step, as by a person between two runs."""
     ids = {entry.id for entry in now.member_table.entries} if now.member_table else set()
     watched = {*listed, *(step.node for step in baseline.steps)}
@@ -84,7 +82,7 @@ def find_lost_links(baseline: Baseline, now: Observation) -> list[tuple[str, str
     return lost
 
 
-def find_harm(baseline: Baseline, now: Observation, broken: Sequence[BrokenPath]) -> Optional[Harm]:
+def find_harm(baseline: Baseline, now: Observation, broken: Sequence[BrokenPath]) -> Harm | None:
     """Return what the cluster has lost since the baseline was taken, or None if the steps cost it nothing.
 
     :param broken: the lost links whose two nodes cannot reach each other. No step causes such a fault.
@@ -116,7 +114,7 @@ def _is_same_process(name: str, baseline: Baseline, now: Observation) -> bool:
     return not (view and view.stopping) and baseline.running.get(name) == now.incarnations.get(name, "")
 
 
-def _find_link_harm(baseline: Baseline, now: Observation) -> Optional[Harm]:
+def _find_link_harm(baseline: Baseline, now: Observation) -> Harm | None:
     lost = find_lost_links(baseline, now)
     if not lost:
         return None
@@ -133,7 +131,7 @@ def _find_link_harm(baseline: Baseline, now: Observation) -> Optional[Harm]:
     )
 
 
-def _find_voter_harm(baseline: Baseline, now: Observation) -> Optional[Harm]:
+def _find_voter_harm(baseline: Baseline, now: Observation) -> Harm | None:
     """Return the voters that lost their place although no step concerned them."""
     table, changed = now.member_table, {step.node for step in baseline.steps}
     if not table:
@@ -147,7 +145,7 @@ def _find_voter_harm(baseline: Baseline, now: Observation) -> Optional[Harm]:
     return Harm(baseline.steps, f"{count} running voters lost their vote: {abbreviate_names(lost)}")
 
 
-def _find_quorum_harm(baseline: Baseline, now: Observation) -> Optional[Harm]:
+def _find_quorum_harm(baseline: Baseline, now: Observation) -> Harm | None:
     table = now.member_table
     if not baseline.has_quorum or not table or len(table.running_voters) >= table.quorum:
         return None
@@ -158,7 +156,7 @@ def _find_quorum_harm(baseline: Baseline, now: Observation) -> Optional[Harm]:
     return Harm(baseline.steps, loss, "" if gained or dropped else "the step did not change the running voters")
 
 
-def find_stalled_connect(baseline: Baseline, now: Observation) -> Optional[Harm]:
+def find_stalled_connect(baseline: Baseline, now: Observation) -> Harm | None:
     """Return the connected nodes that are linked to only a part of the mesh. The caller must have allowed them time."""
     if baseline.is_complete or now.silent_members or not (baseline.was_steady and baseline.meshes):
         return None

@@ -8,9 +8,8 @@ copy belongs to the last list that it gave. A copy that belongs to the newest li
 source or a revert causes no conflict. Any other copy is behind until its list has the changes that it missed.
 """
 
-from __future__ import annotations
-
-from typing import AbstractSet, NamedTuple, Optional, Sequence
+from collections.abc import Sequence, Set
+from typing import NamedTuple
 
 from .._model.revision import REFUSED, Order, Revision
 from .node_lists import MissedChanges, NodeList, are_related, name_in_entry, select_related
@@ -30,8 +29,8 @@ class GivenList(NamedTuple):
     names: frozenset[str]
     copy: str
     twins: str = ""
-    editor: Optional[str] = None
-    revision: Optional[Revision] = None
+    editor: str | None = None
+    revision: Revision | None = None
     is_whole: bool = True
     is_live: bool = False
     is_schedule: bool = False
@@ -39,9 +38,7 @@ class GivenList(NamedTuple):
     has_trial: bool = False
 
 
-def find_missed_changes(
-    lists: Sequence[NodeList], given: GivenList, members: AbstractSet[str]
-) -> Optional[MissedChanges]:
+def find_missed_changes(lists: Sequence[NodeList], given: GivenList, members: Set[str]) -> MissedChanges | None:
     """Return the changes of other copies that the given list lacks, or None if it may become the newest.
 
     :param lists: the recent lists, oldest first.
@@ -60,15 +57,13 @@ def find_missed_changes(
     return missed._replace(added=frozenset()) if missed.is_behind else None
 
 
-def has_reached_cluster(earlier: frozenset[str], later: frozenset[str], members: AbstractSet[str]) -> bool:
+def has_reached_cluster(earlier: frozenset[str], later: frozenset[str], members: Set[str]) -> bool:
     """Return True if the members show any of the changes from one list to a later one."""
     added, dropped = (set(map(name_in_entry, one)) for one in (later - earlier, earlier - later))
     return not (added.isdisjoint(members) and dropped.issubset(members))
 
 
-def _compare_written_list(
-    lists: Sequence[NodeList], given: GivenList, members: AbstractSet[str]
-) -> Optional[MissedChanges]:
+def _compare_written_list(lists: Sequence[NodeList], given: GivenList, members: Set[str]) -> MissedChanges | None:
     names = given.names
     related = select_related(lists, names) if names else lists
     if not related or related[-1].names == names:
@@ -77,7 +72,7 @@ def _compare_written_list(
     if order is Order.NEWER:
         return None
     omitted = newest.names - names
-    missed: Optional[MissedChanges]
+    missed: MissedChanges | None
     if order is Order.OLDER or (omitted and (order is Order.DIVERGED or _awaits_trial(lists, given))):
         missed = MissedChanges(newest, omitted, names - newest.names, is_older=order is Order.OLDER)
     else:
@@ -119,7 +114,7 @@ def _compare_revision(related: Sequence[NodeList], given: GivenList) -> Order:
     return Order.SAME if order is Order.NEWER else order  # to follow the base is not to have the edits
 
 
-def _drop_unapplied_lists(related: Sequence[NodeList], members: AbstractSet[str]) -> Sequence[NodeList]:
+def _drop_unapplied_lists(related: Sequence[NodeList], members: Set[str]) -> Sequence[NodeList]:
     """Return the lists without the last ones, if those may be mistakes that have left the cluster as it was."""
     count = max((number for number, one in enumerate(related, 1) if not one.is_unapplied), default=len(related))
     has_reached = any(has_reached_cluster(related[count - 1].names, one.names, members) for one in related[count:])
@@ -127,8 +122,8 @@ def _drop_unapplied_lists(related: Sequence[NodeList], members: AbstractSet[str]
 
 
 def _compare_contents(
-    lists: Sequence[NodeList], copy: str, names: frozenset[str], members: Optional[AbstractSet[str]]
-) -> Optional[MissedChanges]:
+    lists: Sequence[NodeList], copy: str, names: frozenset[str], members: Set[str] | None
+) -> MissedChanges | None:
     """Return the changes since the list to which this copy belongs, unless its own list has them.
 
     :param members: given for a list that may change by itself. Such a list may have dropped a node again before this

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option ``remove``: finds the members that a person has named, and explains why any of them is still there."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterator, Mapping, Set
 from dataclasses import replace
-from typing import AbstractSet, Callable, Iterator, Mapping, Optional
 
 from .._model.member_table import MemberDetails
 from .._model.nodes import Discovery
@@ -30,7 +28,7 @@ def find_members(given: str, observation: Observation, known: Mapping[str, str])
     details = observation.member_table.details if observation.member_table else {}
     members = sorted(observation.members)
 
-    def other_names(name: str) -> tuple[Optional[str], ...]:
+    def other_names(name: str) -> tuple[str | None, ...]:
         display_name = details.get(name, MemberDetails()).display_name
         return observation.name_in_source(name, known), display_name, *observation.member_aliases(name)
 
@@ -42,7 +40,7 @@ def find_members(given: str, observation: Observation, known: Mapping[str, str])
 
 
 def explain_kept_members(
-    keys: AbstractSet[str], discovery: Discovery, observation: Observation, plan: Plan, is_prediction: bool
+    keys: Set[str], discovery: Discovery, observation: Observation, plan: Plan, is_prediction: bool
 ) -> Iterator[str]:
     """Yield the reason for each of these members (see ``member_key``) that is still in the cluster.
 
@@ -74,7 +72,7 @@ def find_removable_members(
     return [observation.member_key(name) for name in sorted(refused & leaving)]
 
 
-def describe_bad_name(given: str, members: list[str], observation: Observation) -> Optional[str]:
+def describe_bad_name(given: str, members: list[str], observation: Observation) -> str | None:
     """Return an error message unless exactly one member matches the name."""
     if len(members) > 1:
         keys = ", ".join(map(observation.member_key, members))

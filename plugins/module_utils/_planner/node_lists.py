@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The recent node lists of a project's copies, and how a run adds its own. Uses no I/O and no clock."""
 
-from __future__ import annotations
-
-from typing import NamedTuple, Optional, Sequence
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from .._model.aliases import host_of
 from .._model.revision import Commit, Revision
@@ -36,7 +35,7 @@ class NodeList(NamedTuple):
     copies: tuple[str, ...] = ()
     is_scheduled: bool = False
     commits: tuple[Commit, ...] = ()
-    base: Optional[Commit] = None
+    base: Commit | None = None
     is_unapplied: bool = False
 
 
@@ -56,7 +55,7 @@ class MissedChanges(NamedTuple):
     is_behind: bool = True
 
 
-def list_entry(name: str, address: Optional[str]) -> str:
+def list_entry(name: str, address: str | None) -> str:
     """Return a node as a list has it. Another machine that takes over a node's name is another entry."""
     return f"{name}{_AT}{address}" if address and address not in name else name
 

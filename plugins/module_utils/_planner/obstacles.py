@@ -7,10 +7,9 @@ The planner stops at a step's first obstacle. This module overrides that obstacl
 allowed or an obstacle has no override, so it repeats none of the planner's checks.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, NamedTuple
 
 from .._model.member_table import DEAD
 from .._model.nodes import Discovery
@@ -26,7 +25,7 @@ _MOST_MEMBERS = 10
 _SWITCHES = {Reason.PRUNE_LIVE: "prune_live", Reason.DRAIN: "drain"}
 _DELAY = "the delay before a removal (policy.absent_for) is not over"
 
-Planner = Callable[[Policy, Observation, Rules], Plan]
+type Planner = Callable[[Policy, Observation, Rules], Plan]
 
 
 class Override(NamedTuple):
@@ -36,7 +35,7 @@ class Override(NamedTuple):
     nodes: tuple[str, ...]
     variables: Mapping[str, Any]
     gives_up: tuple[str, ...] = ()
-    action: Optional[str] = None
+    action: str | None = None
 
 
 def override_to_make_current(planned: Plan) -> Override:
@@ -130,7 +129,7 @@ class _Trial:
         self._policy = replace(self._policy, remove=keys)
         return keys
 
-    def build_override(self, step: Action, others: Sequence[Action]) -> Optional[Override]:
+    def build_override(self, step: Action, others: Sequence[Action]) -> Override | None:
         """Return the variables for the step, or None if they change no option or are not enough.
 
         :param others: the removals that must be approved with it.
@@ -152,7 +151,7 @@ class _Trial:
         policy = replace(self._policy, **self._options)
         return self._plan_with(policy, self._observation, self._rules.with_policy(policy))
 
-    def _find_refusal(self, step: Action, planned: Plan) -> Optional[Action]:
+    def _find_refusal(self, step: Action, planned: Plan) -> Action | None:
         """Return the step's refusal in another plan, or None if the step is allowed or waits for a planned step."""
         same = [one for one in planned.actions if one.node == step.node and step.refused in (one.kind, one.refused)]
         if not same:

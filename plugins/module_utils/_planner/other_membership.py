@@ -7,9 +7,7 @@ This concerns systems that keep their own member table. If even one node runs su
 all nodes. The driver supplies the system's name and the advice for users.
 """
 
-from __future__ import annotations
-
-from typing import Callable, Iterable, Iterator, Optional
+from collections.abc import Callable, Iterable, Iterator
 
 from .._model.member_table import EmbeddedDatabase
 from .._model.names import abbreviate_names
@@ -26,7 +24,7 @@ def is_in_database(name: str, observation: Observation) -> bool:
     return name in observation.embedded_database_reports or any(name in (one.members or ()) for one in tables)
 
 
-def why_disconnect_is_unsafe(name: str, observation: Observation, rules: Rules) -> Optional[str]:
+def why_disconnect_is_unsafe(name: str, observation: Observation, rules: Rules) -> str | None:
     """Return why the member may not be disconnected, or None if it may."""
     if "disconnect" not in rules.by_link:
         return None

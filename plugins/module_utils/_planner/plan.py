@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The planner: a pure function from the desired and the observed membership to a plan. It uses no I/O and no clock."""
 
-from __future__ import annotations
-
-from typing import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from .._model.findings import Refusal
 from .._model.nodes import COMPLETE, FAILED, INCLUDE_NOT_READY, NOT_READY, READY, TERMINATING, Discovery

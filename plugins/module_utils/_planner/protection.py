@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option ``policy.protect``: finds the members that its entries mean, and the entries that match no known node."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
-from typing import Iterable, Mapping, Sequence
 
 from .._model.addresses import canonical_ip
 from .._model.aliases import host_of
@@ -19,7 +17,7 @@ from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import Policy
 
-Aliases = Mapping[str, "frozenset[str]"]
+type Aliases = Mapping[str, frozenset[str]]
 """Maps another name of some nodes to their names in the source, or to their hosts."""
 
 _WILDCARD = re.compile(r"[*?\[]")

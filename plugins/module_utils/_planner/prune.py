@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides whether to prune each undesired member (one that the source does not list), and gives the reason."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Iterator, Mapping, Optional, Sequence
 
 from .._model.aliases import AliasIndex
 from .._model.findings import Refusal
@@ -168,7 +166,7 @@ def prune_candidates(discovery: Discovery, observation: Observation, policy: Pol
     ]
 
 
-def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
+def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Action | None:
     names = observation.member_aliases(name)
     if policy.scope and not policy.is_member_in_scope(*names):
         return Action(
@@ -197,7 +195,7 @@ def _find_guests(
     return frozenset(name for name in unknown if discovery.may_generate(name) and not is_in_database(name, observation))
 
 
-def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Optional[Action]:
+def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Action | None:
     if absence.elapsed.get(name, 0.0) >= policy.handover_for:
         return None
     if absence.no_timers or not absence.clock:
@@ -207,7 +205,7 @@ def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -
     return Action(KEEP, name, Reason.HANDOVER, detail=detail)
 
 
-def _refuse_unless_named(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
+def _refuse_unless_named(name: str, observation: Observation, policy: Policy) -> Action | None:
     if policy.remove is None or observation.member_key(name) in policy.remove:
         return None
     return _refuse_prune(name, Reason.NOT_NAMED, "this run removes only the members that converge_remove names")
@@ -215,7 +213,7 @@ def _refuse_unless_named(name: str, observation: Observation, policy: Policy) ->
 
 def _refuse_if_absence_unproven(
     listed_as: str, name: str, discovery: Discovery, policy: Policy, absence: AbsenceEvidence
-) -> Optional[Action]:
+) -> Action | None:
     """Return a refusal if pruning is off or the source does not prove that the member is gone."""
     if not policy.prune:
         return _refuse_prune(
@@ -263,7 +261,7 @@ def _refuse_if_absence_unproven(
 
 def _refuse_if_back(
     name: str, observation: Observation, policy: Policy, rules: Rules, absence: AbsenceEvidence
-) -> Optional[Action]:
+) -> Action | None:
     if name not in absence.returned:
         return None
     detail = (
@@ -289,7 +287,7 @@ def _refuse_if_cluster_state_forbids_prune(
     other_names: frozenset[str],
     unmatched: Mapping[str, str],
     aliases: AliasIndex,
-) -> Optional[Action]:
+) -> Action | None:
     why_not = why_disconnect_is_unsafe(name, observation, rules)
     if why_not:
         return _refuse_prune(name, Reason.OTHER_MEMBERSHIP, why_not)
@@ -336,7 +334,7 @@ def _refuse_if_cluster_state_forbids_prune(
     return None
 
 
-def _refuse_if_unreachable_node_matches(name: str, observation: Observation, aliases: AliasIndex) -> Optional[Action]:
+def _refuse_if_unreachable_node_matches(name: str, observation: Observation, aliases: AliasIndex) -> Action | None:
     """Refuse to prune a member that the source may list under an address at which the member does not respond.
 
     :param aliases: the aliases of the listed nodes that are unreachable and that no member is linked to.
@@ -364,7 +362,7 @@ def _refuse_if_unreachable_node_matches(name: str, observation: Observation, ali
 
 def _refuse_until_absent_long_enough(
     name: str, observation: Observation, policy: Policy, absence: AbsenceEvidence
-) -> Optional[Action]:
+) -> Action | None:
     if observation.member_table and not absence.clock:
         # Without stored state, a later run would also not know about a removal whose outcome is unknown.
         return _refuse_prune(
@@ -411,9 +409,7 @@ def _refuse_until_absent_long_enough(
     return _refuse_prune(name, Reason.NOT_YET, f"{since}, {when}: {counted}")
 
 
-def _refuse_unless_approved(
-    name: str, discovery: Discovery, observation: Observation, policy: Policy
-) -> Optional[Action]:
+def _refuse_unless_approved(name: str, discovery: Discovery, observation: Observation, policy: Policy) -> Action | None:
     """Refuse the removal of a running member that is due, if a person has to decide about it."""
     if policy.remove is not None or name not in observation.responding_or_linked_nodes:
         return None
@@ -452,7 +448,7 @@ def _find_fragile_library(name: str, observation: Observation) -> str:
     return max((view.fragile for view in observation.views.values() if name in view.peers), default="")
 
 
-def _refuse_without_majority(name: str, discovery: Discovery, observation: Observation) -> Optional[Action]:
+def _refuse_without_majority(name: str, discovery: Discovery, observation: Observation) -> Action | None:
     """Refuse a prune unless a majority of the desired nodes respond.
 
     The nodes of a minority may be cut off by a partition, and would then report healthy members as dead.
@@ -490,7 +486,7 @@ def _refuse_if_over_prune_limits(
     observation: Observation,
     policy: Policy,
     recently_pruned: frozenset[str],
-) -> Optional[Refusal]:
+) -> Refusal | None:
     if not candidates:
         return None
     if not discovery.nodes and not policy.allow_empty:
@@ -522,7 +518,7 @@ def _refuse_if_too_many_leave(
     observation: Observation,
     policy: Policy,
     recently_pruned: frozenset[str],
-) -> Optional[Refusal]:
+) -> Refusal | None:
     in_scope = frozenset(name for name in members if policy.is_member_in_scope(*observation.member_aliases(name)))
     limit = policy.prune_limit(len((in_scope - replaced) | recently_pruned))
     counted = frozenset(candidates) - replaced if limit else frozenset(candidates)
@@ -547,7 +543,7 @@ def _refuse_if_too_many_leave(
 
 
 def refuse_if_source_lists_minority(
-    candidates: Sequence[str], discovery: Discovery, table: Optional[MemberTable]
+    candidates: Sequence[str], discovery: Discovery, table: MemberTable | None
 ) -> Mapping[str, str]:
     """Refuse prunes if the source lists at most half of the voters, because it may describe another cluster.
 
@@ -586,7 +582,7 @@ def _names_reported_by_desired_nodes(discovery: Discovery, observation: Observat
     return frozenset(why.answers_as for why in failures if why and why.answers_as)
 
 
-def _find_alternate_spelling(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
+def _find_alternate_spelling(names: Sequence[str], unmatched: Mapping[str, str]) -> str | None:
     """Return the name under which the source lists a member in a different spelling, or None.
 
     :param names: the member's names.

@@ -6,9 +6,7 @@
 A connect links every node of one island to every node of the other, so islands are accepted or kept out as a whole.
 """
 
-from __future__ import annotations
-
-from typing import AbstractSet, Iterator, Mapping, Optional, Sequence
+from collections.abc import Iterator, Mapping, Sequence, Set
 
 from .._model.findings import Finding
 from .._model.graph import find_connected_groups
@@ -83,12 +81,12 @@ def _find_islands_to_merge(connects: Sequence[Action], observation: Observation)
     return [*(island for island in islands if not involved.isdisjoint(island)), *((name,) for name in alone)]
 
 
-def _are_split(some: Sequence[str], others: Sequence[str], island: AbstractSet[str], rest: AbstractSet[str]) -> bool:
+def _are_split(some: Sequence[str], others: Sequence[str], island: Set[str], rest: Set[str]) -> bool:
     """Return True if ``island`` has a node of one of the two groups, and ``rest`` has a node of the other."""
     return any(not island.isdisjoint(one) and not rest.isdisjoint(two) for one, two in ((some, others), (others, some)))
 
 
-def _why_hold_applies(separating: Sequence[HoldStatus], on_trial: str) -> Optional[Finding]:
+def _why_hold_applies(separating: Sequence[HoldStatus], on_trial: str) -> Finding | None:
     for status in separating:
         if not status.is_due:
             return Finding(status.detail, Reason.HELD)
@@ -97,9 +95,7 @@ def _why_hold_applies(separating: Sequence[HoldStatus], on_trial: str) -> Option
     return None
 
 
-def _why_paths_are_broken(
-    broken: Sequence[BrokenPath], island: AbstractSet[str], accepted: AbstractSet[str]
-) -> Optional[Finding]:
+def _why_paths_are_broken(broken: Sequence[BrokenPath], island: Set[str], accepted: Set[str]) -> Finding | None:
     paths = [path for path in broken if _are_split([path.one], [path.other], island, accepted)]
     if not paths:
         return None

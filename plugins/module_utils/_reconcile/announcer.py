@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns what a run has seen and done into stored events."""
 
-from __future__ import annotations
-
-from typing import Any, Iterator, Mapping, Optional
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._model.findings import Code, Finding
 from .._model.machines import identify_members
@@ -29,16 +28,16 @@ from .._state.topology_state import TopologyState
 
 _FAILURES = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
 """The verdicts that describe one controller, and for which the hook gets ``run_failed``."""
-_UNKNOWN: tuple[str, Optional[Event]] = ("", None)
+_UNKNOWN: tuple[str, Event | None] = ("", None)
 
 
 class Announcer:
     def __init__(self, state: TopologyState, policy: Policy) -> None:
         self._state, self._log, self._policy = state, state.events, policy
-        self._steps: set[tuple[str, Optional[str]]] = set()
+        self._steps: set[tuple[str, str | None]] = set()
         self._conditions: dict[str, str] = {}
         self._departed: dict[str, KnownMember] = {}
-        self._cut_off: Optional[frozenset[str]] = None
+        self._cut_off: frozenset[str] | None = None
 
     def start_run(self) -> None:
         self._steps, self._departed, self._cut_off = set(), {}, None
@@ -124,7 +123,7 @@ class Announcer:
         examination = Examination(record, crashes.union(stored.crashes), former, in_maintenance, lag)
         return examination.build_checkup(stored.timers)
 
-    def _find_changes(self, record: RunRecord, is_final: bool) -> tuple[Optional[Roster], list[RosterChange]]:
+    def _find_changes(self, record: RunRecord, is_final: bool) -> tuple[Roster | None, list[RosterChange]]:
         """Return the first roster if none is stored, and the changes."""
         first, last = record.sightings[0], record.sightings[-1]
         before, baseline = self._log.roster, None
@@ -186,7 +185,7 @@ class Announcer:
 
     def _find_conditions(
         self, record: RunRecord, events: list[RunEvent], cause: str
-    ) -> dict[str, tuple[str, Optional[Event]]]:
+    ) -> dict[str, tuple[str, Event | None]]:
         """Return the verdict and the refusals.
 
         Only those that are new to this loop have an event, or the events would alternate while two loops disagree.

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Repeats a discovery before a prune, because one answer does not prove that a member is gone."""
 
-from __future__ import annotations
-
 import logging
-from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
+from collections.abc import Awaitable, Callable, Sequence
+from typing import NamedTuple
 
 from .._model.findings import Code, Finding
 from .._model.nodes import COMPLETE, Discovery
@@ -29,12 +28,12 @@ class Confirmation(NamedTuple):
 
     discovery: Discovery
     earlier: Sequence[Discovery] = ()
-    ttl: Optional[float] = None
+    ttl: float | None = None
 
 
 async def confirm_discovery(
     first: Discovery,
-    query: Callable[[int, float, bool], Awaitable[Optional[Discovery]]],
+    query: Callable[[int, float, bool], Awaitable[Discovery | None]],
     count: int,
     interval: float,
     caches: CachedDnsAnswerDetector,

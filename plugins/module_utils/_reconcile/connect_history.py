@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Counts the connects that did not last, so that a node which some members reject is not connected again and again."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
-from typing import AbstractSet, Iterable, Mapping, NamedTuple, Optional
+from collections.abc import Iterable, Mapping, Set
+from typing import NamedTuple
 
 from .._model.observation import Observation
 from .._model.policy import REJOIN_WINDOW
@@ -19,7 +18,7 @@ class _Connect(NamedTuple):
     at: float
     until: float
     node: str
-    incarnation: Optional[str]
+    incarnation: str | None
     running: frozenset[tuple[str, str]]
     is_rejoin: bool
 
@@ -28,7 +27,7 @@ class ConnectHistory:
     def __init__(self) -> None:
         self._connects: list[_Connect] = []
 
-    def record(self, nodes: Iterable[str], before: Observation, rejoining: AbstractSet[str] = frozenset()) -> None:
+    def record(self, nodes: Iterable[str], before: Observation, rejoining: Set[str] = frozenset()) -> None:
         now = asyncio.get_running_loop().time()
         self._connects += [
             _Connect(now, now + REJOIN_WINDOW, node, before.incarnations.get(node), before.processes, node in rejoining)
@@ -61,7 +60,7 @@ class ConnectHistory:
             if one.is_rejoin or not _lacks_only_synchronisation(one.node, observation)
         )
 
-    def end_run(self, unfinished: AbstractSet[str], interval: float) -> None:
+    def end_run(self, unfinished: Set[str], interval: float) -> None:
         """Count the connects that have lasted until now for only one interval of a loop.
 
         A lost link starts the next run at once. If a member drops a node after every join, and with it other links,

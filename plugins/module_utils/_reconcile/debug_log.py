@@ -6,8 +6,6 @@
 Only names, addresses, states and reasons are logged. Options and node attributes may hold secrets and are left out.
 """
 
-from __future__ import annotations
-
 import logging
 
 from .._io.debug_log import join_names, log

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Opens the backlog of the hook ``on_event`` outside a run, for the code that delivers its events."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from .._config.argument_spec import TOPOLOGY_SPEC
 from .._config.topology import parse_topology_for_state

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Executes a plan's actions through the driver, one stage (batch of actions) at a time."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Awaitable, Callable, Mapping, Optional, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_duration
@@ -24,7 +22,7 @@ from .debug_log import log_outcome
 from .gates import read_gates
 from .harm_watch import HarmWatch
 
-Outcomes = Mapping[Action, Outcome]
+type Outcomes = Mapping[Action, Outcome]
 
 
 class PlanExecutor:
@@ -151,8 +149,10 @@ class PlanExecutor:
         try:
             why = "the driver did not report the outcome"
             try:
-                with record.phases.measure(stage[0].kind), log_duration(f"{stage[0].kind} stage"), guard_requests(
-                    self._state.lock.check_still_held
+                with (
+                    record.phases.measure(stage[0].kind),
+                    log_duration(f"{stage[0].kind} stage"),
+                    guard_requests(self._state.lock.check_still_held),
                 ):
                     await self._driver.perform(stage, desired, report_outcome)
             except RequestBlockedError as error:
@@ -196,7 +196,7 @@ class PlanExecutor:
             self._state.table.clear_pending_change()
 
 
-def _was_started(outcome: Optional[Outcome]) -> bool:
+def _was_started(outcome: Outcome | None) -> bool:
     return outcome is not None and not (isinstance(outcome, Pending) and outcome.is_postponed)
 
 

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides about former members that still run apart from the cluster, such as the old side of a blue/green deploy."""
 
-from __future__ import annotations
-
-from typing import AbstractSet, Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 
 from .._model.findings import Code, Finding
 from .._model.nodes import Discovery, Node
@@ -37,7 +35,7 @@ class FormerMembers:
     def __init__(
         self,
         running: Sequence[Node],
-        answering: AbstractSet[str],
+        answering: Set[str],
         discovery: Discovery,
         state: TopologyState,
         policy: Policy,
@@ -57,7 +55,7 @@ class FormerMembers:
     def may_hand_over(self) -> bool:
         return self._knows_claims and any(node.name in self._in_time for node in self.nodes)
 
-    def have_foreign_peers(self, observation: Observation, members: AbstractSet[str]) -> bool:
+    def have_foreign_peers(self, observation: Observation, members: Set[str]) -> bool:
         """Return True if linking the former members would also bring in nodes that were never members."""
         names = {node.name for node in self.nodes}
         return any(

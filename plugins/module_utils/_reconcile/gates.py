@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the gates from the stored state, for every plan that is applied."""
 
-from __future__ import annotations
-
-from typing import Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from .._model.harm import BrokenPath
 from .._model.nodes import Discovery

@@ -7,10 +7,8 @@ Each stage leaves a baseline in the state. The same run and later runs compare t
 break seconds after a run has ended.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Mapping, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._io.request_guard import RequestBlockedError, guard_requests
@@ -50,8 +48,8 @@ class HarmWatch:
         self._driver = driver
         self._state = state
         self._holds = state.holds
-        self._has_unknown_outcome: Optional[bool] = None  # None: this run has taken no step
-        self._concluded: Optional[Baseline] = None  # it can remain in a state that cannot be written
+        self._has_unknown_outcome: bool | None = None  # None: this run has taken no step
+        self._concluded: Baseline | None = None  # it can remain in a state that cannot be written
 
     @property
     def held_nodes(self) -> frozenset[str]:
@@ -89,7 +87,7 @@ class HarmWatch:
             self._report(Harm((StepKey(action.kind, action.node, action.operation_name),), loss, doubt), record)
         return any(loss.is_certain for loss in losses)
 
-    async def find_harm(self, desired: Sequence[Node], observation: Observation) -> Optional[Harm]:
+    async def find_harm(self, desired: Sequence[Node], observation: Observation) -> Harm | None:
         """Compare the cluster with the stored baseline, and end the watch or the holds that are no longer needed."""
         self._holds.release(lambda hold: find_nodes_back_in_mesh(hold, observation))
         baseline = self._holds.baseline

@@ -3,13 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Waits for a topology's lock, and decides what a loop may do without it while its holder is stalled."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from dataclasses import replace
 from enum import Enum, auto
-from typing import Optional
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_duration
@@ -38,7 +35,7 @@ async def acquire_lock(state: TopologyState, driver: Driver, record: RunRecord, 
     """Wait up to ``lock_timeout`` for the lock. If another run keeps it, ``record.lock_holder`` names that run."""
     lock, now = state.lock, asyncio.get_running_loop().time
     may_bypass = is_loop and driver.rules.is_mesh and CONNECT in driver.rules.by_link
-    holder: Optional[str] = None
+    holder: str | None = None
     end, has_waited = now() + state.lock_timeout, False
     try:
         with record.phases.measure("turn"), log_duration("lock"):

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the machines of a cluster's members, and looks up the host names that this needs."""
 
-from __future__ import annotations
-
-from typing import Mapping, NamedTuple, Sequence
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 from .._io.net import resolve_hosts
 from .._model.machines import Identity, group_by_machine, match_machines

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the members that the option ``remove`` names through a run."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import Optional, Sequence
 
 from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding
@@ -23,7 +21,7 @@ class NamedMembers:
     def __init__(self, given: Sequence[str], state: TopologyState) -> None:
         self._given = given
         self._state = state
-        self._names_by_id: Optional[dict[str, str]] = None
+        self._names_by_id: dict[str, str] | None = None
 
     def resolve_names(
         self, policy: Policy, discovery: Discovery, observation: Observation, record: RunRecord

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests a plan's connects from where they happen: between the nodes that they would link."""
 
-from __future__ import annotations
-
 from .._drivers.base import Driver
 from .._io.debug_log import log_duration
 from .._model.harm import BrokenPath

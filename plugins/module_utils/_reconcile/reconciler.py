@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reconciles a cluster's membership with the nodes that its source lists, in runs of one or more rounds."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
+from collections.abc import Sequence
 from contextlib import suppress
-from typing import Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import ClusterError, RoundAborted
@@ -51,7 +49,7 @@ class Reconciler:
         driver: Driver,
         record: RunRecord,
         poll: PollSource,
-        state: Optional[TopologyState] = None,
+        state: TopologyState | None = None,
     ) -> None:
         self.record = record
         self.state_problems: Sequence[str] = ()
@@ -102,7 +100,7 @@ class Reconciler:
             self._record_state_summary()
 
     async def converge(
-        self, check_mode: bool, max_rounds: int, changed: Optional[asyncio.Event] = None, interval: float = 0.0
+        self, check_mode: bool, max_rounds: int, changed: asyncio.Event | None = None, interval: float = 0.0
     ) -> WorkLeft:
         """Run rounds while they make progress, and return the work that the last one has left.
 
@@ -117,7 +115,7 @@ class Reconciler:
         return left
 
     async def _converge(
-        self, check_mode: bool, max_rounds: int, changed: Optional[asyncio.Event], interval: float
+        self, check_mode: bool, max_rounds: int, changed: asyncio.Event | None, interval: float
     ) -> WorkLeft:
         self._start_run(check_mode)
         failure = None
@@ -146,7 +144,7 @@ class Reconciler:
         """Store the events of a run that is not over yet."""
         self._announcer.announce(self.record, is_final=False)
 
-    def _store_run(self, failure: Optional[str]) -> None:
+    def _store_run(self, failure: str | None) -> None:
         """Store the run's changes and events. ``failure`` is empty after a success, and None after an interruption."""
         record, state, events = self.record, self._state, self.record.events.build_events()
         unaided = {one["node"] for one in events if one["event"] == "joined"} - record.nodes_connected_by_run
@@ -174,7 +172,7 @@ class Reconciler:
         self._context.executor.harm.start_run(is_read_only)
         self._state.copies.is_read_only = is_read_only and not self._state.copies.is_installation
 
-    async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: Optional[asyncio.Event]) -> WorkLeft:
+    async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: asyncio.Event | None) -> WorkLeft:
         left = WorkLeft(joins_first=mode is RunMode.APPLY)
         executor = self._context.executor
         # A node that comes up during the last round gets one more.

@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One round of reconciliation. :meth:`Round.run` holds the algorithm, and the methods below it are its steps."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
+from collections.abc import Awaitable, Sequence
 from enum import Enum
-from typing import Awaitable, NamedTuple, Optional, Sequence, TypeVar
+from typing import NamedTuple
 
 from .._io.debug_log import log_duration
 from .._model.findings import OUTSIDE_CODES
@@ -34,7 +33,6 @@ from .round_inputs import Context, PlanWithInputs, RoundInputs, has_cluster_sett
 from .stored_facts import with_stored_facts
 
 log = logging.getLogger(__name__)
-T = TypeVar("T")
 
 _WAITS_FOR_SYNCHRONISATION = 6
 """How many of the driver's waits pass before a node with all its links must rejoin. Nodes that join together compete
@@ -61,7 +59,7 @@ class WorkLeft(NamedTuple):
     is_postponed: bool = False
     joins_first: bool = False
     broken_paths: tuple[BrokenPath, ...] = ()
-    ttl: Optional[float] = None
+    ttl: float | None = None
 
 
 class Round:
@@ -72,7 +70,7 @@ class Round:
     """
 
     def __init__(
-        self, context: Context, record: RunRecord, mode: RunMode, earlier: WorkLeft, changed: Optional[asyncio.Event]
+        self, context: Context, record: RunRecord, mode: RunMode, earlier: WorkLeft, changed: asyncio.Event | None
     ) -> None:
         self._context, self._driver, self._state, self._executor = (
             context,
@@ -284,7 +282,7 @@ class Round:
             self._record.add_finding(finding)
         return draft
 
-    async def _unless_changed(self, work: Awaitable[T]) -> Optional[T]:
+    async def _unless_changed[T](self, work: Awaitable[T]) -> T | None:
         """Await work that the next round can repeat. Return None if a loop needs that round first."""
         if not self._changed:
             return await work
@@ -310,7 +308,7 @@ class Round:
             )
 
     async def _repeat_discovery_before_pruning(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
-        async def query(attempt: int, delay: float, awaits_cache: bool) -> Optional[Discovery]:
+        async def query(attempt: int, delay: float, awaits_cache: bool) -> Discovery | None:
             polled = self._inputs.query_source(attempt, delay)
             # A join does not wait for a cached answer to expire.
             return await (self._unless_changed(polled) if awaits_cache and self._driver.rules.is_mesh else polled)
@@ -326,7 +324,7 @@ class Round:
         self._left = self._left._replace(ttl=ttl or self._left.ttl)
         return discovery, earlier
 
-    async def _find_harm_of_earlier_steps(self, draft: PlanWithInputs) -> tuple[PlanWithInputs, Optional[Harm]]:
+    async def _find_harm_of_earlier_steps(self, draft: PlanWithInputs) -> tuple[PlanWithInputs, Harm | None]:
         """Return the plan, and any harm that must be held under the lock. Harm that needs no lock is reported here."""
         harm = await self._executor.harm.find_harm(draft.discovery.nodes, draft.observation)
         if not harm or (self._mode is RunMode.APPLY and not harm.doubt):
@@ -353,7 +351,7 @@ class Round:
         """Make the plan that will be applied or reported, and record and log it."""
         final = self._inputs.build_plan(discovery, earlier, observation, is_final=True)
 
-        def plan_with(policy: Policy, observed: Observation, rules: Optional[Rules] = None) -> Plan:
+        def plan_with(policy: Policy, observed: Observation, rules: Rules | None = None) -> Plan:
             return self._inputs.build_plan(discovery, (), observed, policy=policy, rules=rules).plan
 
         inputs = self._inputs.policy, final.observation, self._driver.rules

@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the source and the cluster for one round, and calls the planner with what it has read."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_discovery, log_duration
@@ -41,7 +40,7 @@ _SOURCE_LAGS = (
     "cache. This clears when it lists a running node"
 )
 
-PollSource = Callable[[int, float], Awaitable[Discovery]]
+type PollSource = Callable[[int, float], Awaitable[Discovery]]
 """Queries the source. Its arguments are the attempt number within the round, from 0, and the seconds to wait first."""
 
 
@@ -65,7 +64,7 @@ class LastSeen:
     """
 
     listed: frozenset[str] = frozenset()
-    members: Optional[frozenset[str]] = None
+    members: frozenset[str] | None = None
     nodes: Sequence[Node] = ()
     observation: Observation = field(default_factory=lambda: Observation({}))
     times_seen: Counter[str] = field(default_factory=Counter)
@@ -209,8 +208,8 @@ class RoundInputs:
         earlier: Sequence[Discovery],
         observation: Observation,
         is_final: bool = False,
-        policy: Optional[Policy] = None,
-        rules: Optional[Rules] = None,
+        policy: Policy | None = None,
+        rules: Rules | None = None,
     ) -> PlanWithInputs:
         """Call the planner with the stored state, and return the plan together with its inputs.
 

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The entry points of a run: they set up the source and the driver, run the reconciler, and return the result."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Any, Callable, Collection, Coroutine, Mapping, Optional
+from collections.abc import Callable, Collection, Coroutine, Mapping
+from typing import Any
 
 from .._config.topology import BUSY, parse_fail_on
 from .._drivers.registry import create_driver
@@ -33,7 +32,7 @@ _RESOLVER_TIMEOUT = 2.0
 
 
 def inspect_cluster(
-    topology: Topology, full: bool = False, state: Optional[TopologyState] = None, node: Optional[str] = None
+    topology: Topology, full: bool = False, state: TopologyState | None = None, node: str | None = None
 ) -> ModuleResult:
     """Query the source once, observe the cluster and plan, changing nothing. Return the ``membership_info`` result.
 
@@ -84,8 +83,8 @@ def converge(
     check_mode: bool,
     max_rounds: int,
     full: bool = False,
-    state: Optional[TopologyState] = None,
-    emit: Optional[Emit] = None,
+    state: TopologyState | None = None,
+    emit: Emit | None = None,
     more_keys: Callable[[RunRecord], Mapping[str, Any]] = lambda _record: {},
 ) -> ModuleResult:
     """Run rounds until the membership is correct, nothing more can be done, or ``max_rounds`` is reached.
@@ -150,7 +149,7 @@ def run_reconciler(
     record: RunRecord,
     rounds: Callable[[Reconciler], Coroutine[Any, Any, object]],
     result: Callable[[], ModuleResult],
-    state: Optional[TopologyState],
+    state: TopologyState | None,
 ) -> ModuleResult:
     """Create a reconciler with the topology's source and driver, run it, and close the driver's connections.
 

@@ -3,18 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads several sources for the rounds of a run, so that one source's outage does not delay each round of a loop."""
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
-from typing import Awaitable, Callable, Optional
 
 from .._model.errors import OptionError
 from .._model.nodes import FAILED, Discovery
 from .._model.options import Source
 from .._strategies.common.union import unite
 
-recovery_listener: ContextVar[Optional[Callable[[], None]]] = ContextVar("recovery_listener", default=None)
+recovery_listener: ContextVar[Callable[[], None] | None] = ContextVar("recovery_listener", default=None)
 """A loop sets this to the function that starts its next round."""
 
 

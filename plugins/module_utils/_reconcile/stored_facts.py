@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adds what earlier runs have stored to an observation, for every decision that is based on one."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from .._model.nodes import Discovery

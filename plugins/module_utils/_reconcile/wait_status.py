@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module's part of ``wait_timeout``: it describes each known node. The action plugin repeats the run."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping, Optional
+from collections.abc import Mapping
+from typing import Any
 
 from .._config.values import parse_duration
 from .._model.errors import OptionError
@@ -46,7 +45,7 @@ class WaitReporter:
         state.absence.counts_time = state.events.reports_trouble = not is_repeated
         self._named, self._state = topology.policy.remove or (), state
         stored = state.store.state
-        self._addresses: dict[str, Optional[str]] = {
+        self._addresses: dict[str, str | None] = {
             **{name: one.address for name, one in stored.processes.items()},
             **{name: one.address or None for name, one in (stored.roster or {}).items()},
         }

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Explains the nodes that do not answer because their addresses are of the wrong kind, or out of reach."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Mapping, Sequence
 
 from .._model.findings import Code
 from .._model.nodes import ADDRESS_CANDIDATES, CLUSTER_IP_OF, Node

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides which nodes are connected members, for the result keys ``missing`` and ``extra`` and for ``wait_timeout``."""
 
-from __future__ import annotations
-
-from typing import AbstractSet, Iterable
+from collections.abc import Iterable, Set
 
 from .._model.member_table import RUNS, UNSTARTED, MemberTable
 from .._model.names import abbreviate_names
@@ -37,7 +35,7 @@ def find_mesh_peers(record: RunRecord) -> frozenset[str]:
     return record.discovery.names.intersection(record.observation.views).difference(left_alone)
 
 
-def explain_unconnected(record: RunRecord, names: Iterable[str], peers: AbstractSet[str]) -> dict[str, str]:
+def explain_unconnected(record: RunRecord, names: Iterable[str], peers: Set[str]) -> dict[str, str]:
     """Return the cause for each of these nodes that is not a connected member.
 
     :param peers: in a mesh, the nodes with which each node must be linked.
@@ -68,7 +66,7 @@ def _describe_table_fault(name: str, table: MemberTable) -> str:
     return "it has not been promoted yet" if entry.awaits_vote else entry.peer_problem
 
 
-def _describe_mesh_fault(name: str, record: RunRecord, peers: AbstractSet[str]) -> str:
+def _describe_mesh_fault(name: str, record: RunRecord, peers: Set[str]) -> str:
     observation = record.observation
     views = observation.views
     if name not in observation.responding_or_linked_nodes:

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Draws a mesh or a member table as lines of text."""
 
-from __future__ import annotations
-
-from typing import Iterator, Mapping, Optional, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from .._model.graph import find_connected_groups
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, EmbeddedDatabaseReport, MemberTable
@@ -61,7 +59,7 @@ def draw_table_diagram(topology: str, desired: frozenset[str], observation: Obse
     return [heading, "", *(f"  {name:<{width}}  {remarks}".rstrip() for name, remarks in rows)]
 
 
-def _display_name(name: str, table: Optional[MemberTable]) -> str:
+def _display_name(name: str, table: MemberTable | None) -> str:
     if not table or name not in table.details or table.by_name[name].state == UNSTARTED:
         return name
     return table.details[name].display_name or name

@@ -7,11 +7,10 @@ The result always has ``nodes``, ``status`` and ``reasons``. It has ``answers``,
 they are not empty.
 """
 
-from __future__ import annotations
-
 import math
+from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any, Dict, List, Mapping, Tuple
+from typing import Any
 
 from .._model.nodes import (
     COMPLETE,
@@ -29,7 +28,7 @@ _MAX_ENTRIES = 10000
 """The maximum length of each of ``answers``, ``still_running`` and ``notes``."""
 
 
-def discovery_to_result(discovery: Discovery) -> Dict[str, Any]:
+def discovery_to_result(discovery: Discovery) -> dict[str, Any]:
     """Convert a discovery to the result of ``nodes_info``."""
     extras = {
         "answers": [answered._asdict() for answered in discovery.answers],
@@ -79,7 +78,7 @@ def discovery_from_result(listing: Any, authoritative: bool = True) -> Discovery
     )
 
 
-def _parse_list(listing: Mapping[str, Any], key: str) -> List[Any]:
+def _parse_list(listing: Mapping[str, Any], key: str) -> list[Any]:
     values = listing.get(key)
     if values is None:
         return []
@@ -88,7 +87,7 @@ def _parse_list(listing: Mapping[str, Any], key: str) -> List[Any]:
     return list(values)
 
 
-def _parse_strings(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
+def _parse_strings(listing: Mapping[str, Any], key: str) -> tuple[str, ...]:
     values = _parse_list(listing, key)
     for text in values:
         if not isinstance(text, str) or not text:

@@ -6,10 +6,9 @@
 A run therefore reports at most one event of each type per node, and a change that was undone has no event.
 """
 
-from __future__ import annotations
-
 import time
-from typing import Callable, Iterable, Iterator, Mapping, Optional, cast
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import cast
 
 from .._model.harm import Hold
 from .._model.observation import Observation
@@ -19,7 +18,7 @@ from .._model.reasons import Reason
 from .._model.results import RunEvent, TimedEvent
 from .islands import Islands
 
-Emit = Callable[[TimedEvent], None]
+type Emit = Callable[[TimedEvent], None]
 LASTING_EVENTS = ("connect_failed", "connect_refused", "prune_refused")
 """The events that each run has for as long as their cause lasts."""
 
@@ -29,7 +28,7 @@ def repeats_loop_event(event: Mapping[str, object]) -> bool:
     return bool(event.get("by"))
 
 
-def build_event(event: str, node: Optional[str], reason: str, action: Optional[Action] = None) -> RunEvent:
+def build_event(event: str, node: str | None, reason: str, action: Action | None = None) -> RunEvent:
     """Build an event. ``action`` is the action that caused the event, if any."""
     observer, operation = (action.observer, action.operation_name) if action else (None, None)
     return {"event": event, "node": node, "reason": reason, "observer": observer, "operation": operation}
@@ -59,10 +58,10 @@ class EventCollector:
         that knows this run's ``islands``, or the event would be lost.
     """
 
-    def __init__(self, before: Optional[Islands] = None, waits_for_links: bool = False) -> None:
+    def __init__(self, before: Islands | None = None, waits_for_links: bool = False) -> None:
         self._waits_for_links = waits_for_links
         self.islands = self._before = before
-        self.first_islands: Optional[Islands] = None
+        self.first_islands: Islands | None = None
         self._plan = Plan()
         self._has_table = False
         self._desired: frozenset[str] = frozenset()
@@ -71,7 +70,7 @@ class EventCollector:
         self._failed: dict[str, tuple[Action, str]] = {}
         self._added: dict[str, tuple[Action, str]] = {}
         self._pruned: dict[str, Action] = {}
-        self._unconfirmed_observers: dict[str, frozenset[Optional[str]]] = {}
+        self._unconfirmed_observers: dict[str, frozenset[str | None]] = {}
         self._left: frozenset[str] = frozenset()
         self.returned: Mapping[str, str] = {}
         self.holds: list[Hold] = []

@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The file to which each event of a loop is appended, as a line of JSON."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os
-from typing import Any, Callable, Mapping, Optional
+from collections.abc import Callable, Mapping
+from typing import Any
 
 from .._model.errors import OptionError
 from .._model.findings import Code, Finding
@@ -26,7 +25,7 @@ class EventsFile:
     :raises OptionError: the file cannot be opened.
     """
 
-    def __init__(self, topology: str, path: Optional[str], mask: Callable[[Any], Any]) -> None:
+    def __init__(self, topology: str, path: str | None, mask: Callable[[Any], Any]) -> None:
         self.findings: list[Finding] = []
         self._topology = topology
         self._path = path

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns findings into a module's result and its warnings, and reads them back from a result for the reports."""
 
-from __future__ import annotations
-
 import json
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Iterable, Iterator, Mapping, Sequence, Union
+from typing import TYPE_CHECKING, Any
 
 from .._model.findings import NO_ANSWER_CODES, NODE_CODES, OUTSIDE_CODES, SCHEDULE_CODES, Code, Finding
 from .._model.names import abbreviate_names, natural_sorted
@@ -25,7 +24,7 @@ if TYPE_CHECKING:  # every module imports this file, also for a discovery
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
 
-_CODES: Mapping[str, Union[Code, Reason]] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
+_CODES: Mapping[str, Code | Reason] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
 _IN_EVERY_REPORT = (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT, *SCHEDULE_CODES)
 
 
@@ -88,7 +87,7 @@ def override_to_result(override: Override) -> OverrideResult:
     }
 
 
-def step_finding(action: Action, outcome: Union[Failed, Pending, Unknown]) -> Finding:
+def step_finding(action: Action, outcome: Failed | Pending | Unknown) -> Finding:
     """Return the finding for an action that failed, is still pending, or has an unknown outcome."""
     if isinstance(outcome, Failed):
         found: Finding = outcome

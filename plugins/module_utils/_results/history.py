@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The history of a loop: the result of its last run, and the events of all its runs."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections import deque
-from typing import Callable, Iterable, Iterator, Optional, Sequence, Tuple
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from .._model.findings import NO_ANSWER_CODES, Code
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
@@ -35,7 +33,7 @@ _WARNINGS = (Code.FORMER_MEMBERS, Code.OLD_SIDE_LINKED, Code.NODE_RETURNS, Reaso
 """The findings whose cause and remedy no event has."""
 _NEED_NO_NOTE = (*NO_ANSWER_CODES, Code.NOT_QUERIED, Code.STEP_PENDING, Reason.UNCONFIRMED, Reason.PAUSED)
 """The findings that every deploy has, or that have an event of their own."""
-_Key = Tuple[str, Optional[str], str]
+type _Key = tuple[str, str | None, str]
 
 
 class LoopHistory:
@@ -51,32 +49,32 @@ class LoopHistory:
     :param verdict: the verdict of the run before the loop, if known.
     """
 
-    def __init__(self, topology: str, full: bool, emit: Emit, verdict: Optional[str] = None) -> None:
+    def __init__(self, topology: str, full: bool, emit: Emit, verdict: str | None = None) -> None:
         self.record = RunRecord(topology, full, earlier=PreviousRunEndState(verdict=verdict))
         self._topology = topology
         self._full = full
         self._emit = emit
-        self._diff_before: Optional[str] = None
+        self._diff_before: str | None = None
         self._connected: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
         self._pruned: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
         self._identities: Identities = {"added": {}, "removed": {}}
         self._outstanding: frozenset[_Key] = frozenset()
-        self._emitted_in_run: set[tuple[str, Optional[str]]] = set()
+        self._emitted_in_run: set[tuple[str, str | None]] = set()
         self._presence = NodeReachabilityTracker()
-        self._emitted_at: dict[Optional[str], float] = {}
-        self.problem: Optional[str] = None
+        self._emitted_at: dict[str | None, float] = {}
+        self.problem: str | None = None
         self._state_problems: Sequence[str] = ()
         self._warned: set[tuple[str, str]] = set()
         self._advised_at: dict[tuple[str, str], float] = {}
-        self._pause: Optional[str] = None
+        self._pause: str | None = None
         self._counts = {CONNECT: 0, PRUNE: 0}
         self._last_wait = ""
         self._rounds = 0
         self._has_changed = False
         self._timings: dict[str, float] = {}
-        self._last: Optional[MembershipResult] = None
+        self._last: MembershipResult | None = None
         self._last_warnings: Sequence[str] = ()
 
     def start_next_run(self, announce: Callable[[], object] = tuple) -> RunRecord:
@@ -103,7 +101,7 @@ class LoopHistory:
             self.record.confirmation_notes = previous.confirmation_notes
         return self.record
 
-    def record_run_end(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> MembershipResult:
+    def record_run_end(self, problem: str | None, state_problems: Sequence[str] = ()) -> MembershipResult:
         """Add the finished run to the history, and return its result. ``problem`` is why the run was aborted."""
         done = membership_result(self.record)
         # A run that was interrupted before its first discovery must not replace the previous result.
@@ -258,12 +256,12 @@ class LoopHistory:
             self._add_event(build_event("memory", None, "the stored state is usable again"))
         self._state_problems = problems
 
-    def _emit_pause(self, pause: Optional[str]) -> None:
+    def _emit_pause(self, pause: str | None) -> None:
         if pause != self._pause:
             self.emit_loop_event("paused" if pause else "resumed", pause or "the pause is over")
         self._pause = pause
 
-    def _emit_failure_or_recovery(self, problem: Optional[str]) -> None:
+    def _emit_failure_or_recovery(self, problem: str | None) -> None:
         if problem and problem != self.problem:
             self._add_event(build_event("round_failed", None, problem))
         elif self.problem and not problem:
@@ -295,7 +293,7 @@ class NodeReachabilityTracker:
         recent = (name for name, since in self._unready_since.items() if now - since < _BOOT_SECONDS)
         return frozenset(name for name in recent if name in down and down[name].is_down) - self._answered
 
-    def build_reachability_events(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
+    def build_reachability_events(self, discovery: Discovery | None, observation: Observation) -> Iterator[RunEvent]:
         """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""
         answering = frozenset(observation.peer_lists)
         if not discovery or discovery.status == FAILED or not answering:

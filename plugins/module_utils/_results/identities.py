@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the result key ``identities``, by which hooks find the inventory host of an event's node."""
 
-from __future__ import annotations
-
-from typing import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from .._model.machines import identify_members
 from .._model.member_table import UNSTARTED

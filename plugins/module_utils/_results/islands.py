@@ -3,15 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derives the links and islands that results show. No plan depends on them."""
 
-from __future__ import annotations
-
-from typing import Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from .._model.graph import find_connected_groups
 from .._model.observation import Observation, View
 from .._model.plan import Plan
 
-Islands = Sequence[Sequence[str]]
+type Islands = Sequence[Sequence[str]]
 
 
 def links_to_report(observation: Observation) -> Mapping[str, View]:

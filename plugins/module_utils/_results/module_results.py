@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the results of the modules ``membership`` and ``membership_info`` from the record of a run."""
 
-from __future__ import annotations
-
-from typing import Iterator, Optional, cast
+from collections.abc import Iterator
+from typing import cast
 
 from .._model.machines import Identity
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
@@ -178,7 +177,7 @@ def _build_diff(record: RunRecord) -> Diff:
     }
 
 
-def ok_to_stop_to_result(decision: StopDecision, maintenance_until: Optional[str], identity: Identity) -> OkToStop:
+def ok_to_stop_to_result(decision: StopDecision, maintenance_until: str | None, identity: Identity) -> OkToStop:
     return {
         "ok": not decision.obstacles,
         "reasons": [{"reason": one.code.value, "detail": one.cause} for one in decision.obstacles],
@@ -195,7 +194,7 @@ def _planned_steps(plan: Plan) -> list[Step]:
     ]
 
 
-def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[MemberTableResult]:
+def _member_table_to_dict(table: MemberTable | None) -> MemberTableResult | None:
     if not table:
         return None
     return {

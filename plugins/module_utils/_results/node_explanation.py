@@ -7,9 +7,8 @@ The report shows whether the source and the members list the node, whether the n
 it, and what the user should do next.
 """
 
-from __future__ import annotations
-
-from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from .._drivers.base import ConnectionPhase
 from .._io.awx_job import current_awx_job
@@ -39,7 +38,7 @@ _STATE_DESCRIPTIONS = {
     UNSTARTED: "has never started",
 }
 
-Advice = Tuple[str, Optional[str]]
+type Advice = tuple[str, str | None]
 """The next step for the user, and the guide with more detail."""
 
 
@@ -107,7 +106,7 @@ def explain_node(query: str, snapshot: RunSnapshot, resolved: Mapping[str, str])
     return {"nodes": list(names), "lines": lines}
 
 
-def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: Optional[str]) -> Iterator[ExplanationLine]:
+def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: str | None) -> Iterator[ExplanationLine]:
     observed, plan = snapshot.observation, snapshot.plan
     node = next((one for one in snapshot.discovery.nodes if one.name == name), None)
     why = observed.unreachable.get(name)
@@ -129,7 +128,7 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: Optional[str]
     yield from _advice_lines(_choose_advice(node is not None, why, own, snapshot.phases))
 
 
-def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> ExplanationLine:
+def _discovery_line(name: str, node: Node | None, snapshot: RunSnapshot) -> ExplanationLine:
     discovery = snapshot.discovery
     if node:
         record = [
@@ -167,9 +166,7 @@ def _connection_phase_lines(
         yield _explanation_line(phase.name, "ok", True)
 
 
-def _failed_connection_phase(
-    why: Optional[Unreachable], phases: Sequence[ConnectionPhase]
-) -> Optional[ConnectionPhase]:
+def _failed_connection_phase(why: Unreachable | None, phases: Sequence[ConnectionPhase]) -> ConnectionPhase | None:
     """Return the step at which connecting to the node failed, or None if it succeeded or was not tried."""
     if not why:
         return None
@@ -207,7 +204,7 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
 
 
 def _choose_advice(
-    listed: bool, why: Optional[Unreachable], actions: Sequence[Action], phases: Sequence[ConnectionPhase]
+    listed: bool, why: Unreachable | None, actions: Sequence[Action], phases: Sequence[ConnectionPhase]
 ) -> Advice:
     failed = _failed_connection_phase(why, phases)
     # If the connect is refused for another reason, that is the real cause, as with a member that must be started.
@@ -224,7 +221,7 @@ def _choose_advice(
     return belongs + (job.describe_converge() if job else "run the playbook selfheal.cluster.converge"), CONVERGE
 
 
-def _advice_lines(advice: Advice) -> List[ExplanationLine]:
+def _advice_lines(advice: Advice) -> list[ExplanationLine]:
     text, guide = advice
     return [
         _explanation_line("now", text, None),
@@ -232,23 +229,23 @@ def _advice_lines(advice: Advice) -> List[ExplanationLine]:
     ]
 
 
-def _display_address(name: str, node: Optional[Node]) -> str:
+def _display_address(name: str, node: Node | None) -> str:
     if node and node.address and node.known_port and not has_port(node.address) and "/" not in node.address:
         return Endpoint(node.address, node.known_port).host_and_port
     return (node.address if node else None) or name.partition("@")[2] or "none"
 
 
-def _node_addresses(node: Optional[Node]) -> Iterator[str]:
+def _node_addresses(node: Node | None) -> Iterator[str]:
     if node:
         yield node.address or ""
         yield from (str(address) for address in node.attributes.get(ADDRESSES) or ())
 
 
-def _text_attributes(node: Optional[Node]) -> Iterator[str]:
+def _text_attributes(node: Node | None) -> Iterator[str]:
     return (value for value in node.attributes.values() if isinstance(value, str)) if node else iter(())
 
 
-def _name_reported_by_node(why: Optional[Unreachable]) -> Optional[str]:
+def _name_reported_by_node(why: Unreachable | None) -> str | None:
     return why.answers_as if why else None
 
 
@@ -259,5 +256,5 @@ def _attribute_helps_identify_node(key: str, value: Any) -> bool:
     return 0 < len(str(value)) <= _MAX_ATTRIBUTE_LENGTH
 
 
-def _explanation_line(part: str, text: str, good: Optional[bool]) -> ExplanationLine:
+def _explanation_line(part: str, text: str, good: bool | None) -> ExplanationLine:
     return {"part": part, "text": text, "good": good}

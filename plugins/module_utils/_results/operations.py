@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The verbs with which messages describe each action and operation."""
 
-from __future__ import annotations
-
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from .._drivers.registry import OPERATIONS
 from .._model.plan import CONNECT, PRUNE
@@ -26,12 +24,12 @@ _VERBS: dict[str, VerbForms] = {
 }
 
 
-def event_display_name(event: str, operation: Optional[str]) -> str:
+def event_display_name(event: str, operation: str | None) -> str:
     """Return the label of an event: the completed operation, such as "promoted", or else the event's name."""
     return verb_for_action(event, operation).past if operation and event in ("added", "joined", "left") else event
 
 
-def verb_for_action(action: str, operation: Optional[str] = None) -> VerbForms:
+def verb_for_action(action: str, operation: str | None = None) -> VerbForms:
     """Return the verb for a step in messages: its operation ("promote") if given, otherwise its action ("prune")."""
     word = operation or action
     return _VERBS.get(word) or VerbForms(word.replace("_", " "), f"ran {word} on")

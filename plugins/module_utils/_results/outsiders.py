@@ -6,8 +6,6 @@
 A node that is not ready may be starting, so it affects the verdict only after a while. No plan depends on this.
 """
 
-from __future__ import annotations
-
 from .._model.nodes import INCLUDE_NOT_READY, NOT_READY, READY
 from .._model.plan import KEEP
 from .._model.reasons import Reason

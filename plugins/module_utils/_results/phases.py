@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Times the phases of a run, and reports a phase that takes long."""
 
-from __future__ import annotations
-
 import asyncio
 import time
+from collections.abc import Generator
 from contextlib import contextmanager
-from typing import Iterator, Optional
 
 from .events import Emit
 from .waiting import WAIT_REASONS, report_waiting
@@ -21,7 +19,7 @@ class Phases:
     ``interrupted_wait``: what the run was waiting for when it was cancelled.
     """
 
-    def __init__(self, emit: Optional[Emit]) -> None:
+    def __init__(self, emit: Emit | None) -> None:
         self.progress = ""
         self.interrupted_wait = ""
         self._emit = emit
@@ -29,7 +27,7 @@ class Phases:
         self._start = time.monotonic()
 
     @contextmanager
-    def measure(self, phase: str) -> Iterator[None]:
+    def measure(self, phase: str) -> Generator[None]:
         start = time.monotonic()
         try:
             with report_waiting(phase, self._emit, lambda: self.progress):

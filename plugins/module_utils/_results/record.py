@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Records a run's observations, actions and findings, from which its verdict follows."""
 
-from __future__ import annotations
-
 import logging
 from collections import deque
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Callable, Mapping, NamedTuple, NoReturn, Optional, Sequence
+from typing import NamedTuple, NoReturn
 
 from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
@@ -56,8 +55,8 @@ FLAPPING_REASONS = (Reason.NOT_YET, Reason.SAMPLES)
 class PreviousRunEndState(NamedTuple):
     """The groups of connected nodes and the verdict at the end of an earlier run. Each is None if unknown."""
 
-    islands: Optional[Islands] = None
-    verdict: Optional[str] = None
+    islands: Islands | None = None
+    verdict: str | None = None
 
 
 _NO_EARLIER_RUN = PreviousRunEndState()
@@ -92,7 +91,7 @@ class ResultExtras:
     ``unknown_names``: the names in the option ``remove`` that match no member, former member or listed node.
     """
 
-    state_summary: Optional[StateSummary] = None
+    state_summary: StateSummary | None = None
     removable: list[str] = field(default_factory=list)
     overrides: Sequence[Override] = ()
     unknown_names: list[str] = field(default_factory=list)
@@ -131,8 +130,8 @@ class RunRecord:
         full: bool,
         check_mode: bool = False,
         earlier: PreviousRunEndState = _NO_EARLIER_RUN,
-        emit: Optional[Emit] = None,
-        on_observation: Optional[Callable[[], None]] = None,
+        emit: Emit | None = None,
+        on_observation: Callable[[], None] | None = None,
         report_wait: Callable[[str], object] = str,
         find_booting: Callable[[Discovery, Observation], frozenset[str]] = lambda *_seen: frozenset(),
     ) -> None:
@@ -145,15 +144,15 @@ class RunRecord:
         self.check_mode = check_mode
         self.topology = topology
         self.full = full
-        self.discovery: Optional[Discovery] = None
+        self.discovery: Discovery | None = None
         self.observation = Observation({})
-        self.plan: Optional[Plan] = None
+        self.plan: Plan | None = None
         self.islands: Islands = ()
-        self.rules: Optional[Rules] = None
-        self.before: Optional[list[str]] = None
-        self.predicted: Optional[Plan] = None
+        self.rules: Rules | None = None
+        self.before: list[str] | None = None
+        self.predicted: Plan | None = None
         self.harm: list[str] = []
-        self.lock_holder: Optional[str] = None
+        self.lock_holder: str | None = None
         self.confirmation_notes: set[str] = set()
         self.events = EventCollector(earlier.islands, waits_for_links=on_observation is not None)
         self.sightings: list[Sighting] = []
@@ -163,10 +162,10 @@ class RunRecord:
         self.verdict_before = earlier.verdict
         self._findings: dict[Finding, None] = {}
         self._is_unreachable_node_fatal = False
-        self._whole_list: Optional[Discovery] = None
+        self._whole_list: Discovery | None = None
 
     @property
-    def whole_list(self) -> Optional[Discovery]:
+    def whole_list(self) -> Discovery | None:
         """The discovery as the state has it, with the addresses of other applications."""
         return self._whole_list or self.discovery
 
@@ -326,7 +325,7 @@ class RunRecord:
         return "so nothing more was changed" if self.changed else "so nothing was changed"
 
     @property
-    def plan_without_impossible_connects(self) -> Optional[Plan]:
+    def plan_without_impossible_connects(self) -> Plan | None:
         return without_impossible_connects(self.plan, self.observation) if self.plan else None
 
     def has_unreachable_desired_node(self, state: str) -> bool:
@@ -392,11 +391,11 @@ class RunRecord:
         return [one.value for one in verdicts]
 
     @property
-    def verdict(self) -> Optional[str]:
+    def verdict(self) -> str | None:
         return next(iter(self.applicable_verdicts), None)
 
     @property
-    def verdict_unless_transient(self) -> Optional[str]:
+    def verdict_unless_transient(self) -> str | None:
         """The health verdict, or None if it is caused only by refusals that flap with the discovery source's answers.
 
         This avoids a ``verdict_changed`` event on every flap, and while a new node has yet to respond.
@@ -410,7 +409,7 @@ class RunRecord:
         return None if flaps and self.verdict in (Verdict.NOT_WHOLE, Verdict.CHANGING) else self.verdict
 
     @property
-    def lock_held_message(self) -> Optional[str]:
+    def lock_held_message(self) -> str | None:
         """The message that another run held the lock, so this run changed nothing. None for a read-only run."""
         if not (self.rounds and self.lock_holder):
             return None
@@ -421,7 +420,7 @@ class RunRecord:
     def has_member_table(self) -> bool:
         return bool(self.rules and self.rules.keeps_table)
 
-    def draw_diagram(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
+    def draw_diagram(self, observation: Observation, predicted: Plan | None = None) -> list[str]:
         desired = self.discovery.names if self.discovery else frozenset()
         if self.has_member_table:
             return draw_table_diagram(self.topology, desired, observation, predicted or Plan())
@@ -439,7 +438,7 @@ def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:
     return replace(plan, actions=tuple(one for one in plan.actions if one.kind != CONNECT or one.node not in down))
 
 
-def step_to_result(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step:
+def step_to_result(stage: int, action: Action, outcome: Outcome | None = None) -> Step:
     return {
         "stage": stage,
         "verb": action.kind,

@@ -6,11 +6,10 @@
 A hook may take a member out of a load balancer, so whatever the observation leaves in doubt stays as it is.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Collection, Iterator, Set
 from dataclasses import replace
-from typing import AbstractSet, Collection, Iterator, NamedTuple
+from typing import NamedTuple
 
 from .._model.findings import NO_ANSWER_CODES, Code
 from .._model.graph import find_connected_groups
@@ -142,7 +141,7 @@ def _find_doubtful_omissions(roster: Roster, seen: Sighting, linked: int, may_ru
     return running if len(running) > linked else ()
 
 
-def _find_unreachable(names: AbstractSet[str], seen: Sighting) -> list[str]:
+def _find_unreachable(names: Set[str], seen: Sighting) -> list[str]:
     """Return the listed nodes among these that may be running, although this controller cannot query them."""
     why = seen.observation.unreachable
     ready = (node.name for node in seen.discovery.nodes if node.name in names and node.state == READY)

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds what is wrong at the end of a run, and how long each symptom may last before a person should hear of it."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator, Set
 from dataclasses import replace
-from typing import AbstractSet, Iterable, Iterator
 
 from .._model.findings import NO_ANSWER_CODES, Code, Finding
 from .._model.member_table import DEAD, RUNS, UNSTARTED
@@ -57,9 +55,9 @@ class Examination:
     def __init__(
         self,
         record: RunRecord,
-        crashed: AbstractSet[str],
-        former: AbstractSet[str],
-        in_maintenance: AbstractSet[str],
+        crashed: Set[str],
+        former: Set[str],
+        in_maintenance: Set[str],
         lag: float,
     ) -> None:
         self._record, self._crashed, self._verdicts = record, crashed, record.applicable_verdicts

@@ -3,10 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Computes the verdict: a one-word summary of a cluster's health, shown in every result and report."""
 
-from __future__ import annotations
-
-from typing import Optional
-
 from .._model.nodes import FAILED, READY, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Plan
@@ -19,9 +15,9 @@ _CLEAR_WITH_TIME = frozenset({Reason.NOT_YET, Reason.UNCONFIRMED})
 
 
 def find_verdicts(
-    discovery: Optional[Discovery],
+    discovery: Discovery | None,
     observation: Observation,
-    plan: Optional[Plan],
+    plan: Plan | None,
     islands: Islands,
     under_way: bool = False,
     has_failed: bool = False,

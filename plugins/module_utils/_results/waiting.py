@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The ``waiting`` events, which report what a slow run is waiting for."""
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Callable, Generator
 from contextlib import contextmanager
-from typing import Callable, Iterator, Optional
 
 from .._model.plan import CONNECT, PRUNE
 from .events import Emit, add_timestamp, build_event
@@ -27,7 +25,7 @@ WAIT_REASONS = {
 
 
 @contextmanager
-def report_waiting(phase: str, emit: Optional[Emit], progress: Callable[[], str] = str) -> Iterator[None]:
+def report_waiting(phase: str, emit: Emit | None, progress: Callable[[], str] = str) -> Generator[None]:
     """Emit a ``waiting`` event after FIRST_REPORT_DELAY, and repeat it while the phase lasts.
 
     :param progress: returns how far the phase has come, if that is known.

@@ -16,12 +16,11 @@ The planner and the executor use the rules like this::
     rules.predict_observation(plan, observation)                      # the members' links after the plan
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
-from typing import AbstractSet, Callable, ClassVar, Iterable, Iterator, Mapping, Optional, Sequence
+from typing import ClassVar
 
 from .._model.findings import Refusal
 from .._model.graph import find_connected_groups
@@ -60,7 +59,7 @@ def describe_wait_for_silent_members(observation: Observation) -> str:
     )
 
 
-def why_removal_would_lose_data(only: Iterable[str], accept_loss: Iterable[str], advice: str = "") -> Optional[Refusal]:
+def why_removal_would_lose_data(only: Iterable[str], accept_loss: Iterable[str], advice: str = "") -> Refusal | None:
     """Return an obstacle if removing a member would lose data that ``policy.accept_loss`` does not cover.
 
     :param only: the names of the data that would be lost with this member.
@@ -143,15 +142,15 @@ class Rules:
         """
         raise NotImplementedError
 
-    def lacks_only_synchronisation(self, names: AbstractSet[str], observation: Observation) -> bool:
+    def lacks_only_synchronisation(self, names: Set[str], observation: Observation) -> bool:
         """Return True if no island of these nodes lacks a link, and a rejoin would only make the links synchronise."""
         return False
 
-    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[Refusal]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Refusal | None:
         """Return the obstacle that currently blocks all removals, if any."""
         return None
 
-    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Refusal | None:
         """Return a refusal if another member has not finished connecting to or disconnecting from this node."""
         reported_by = observation.nodes_with_unsynchronised_links.get(name)
         if not reported_by:
@@ -238,7 +237,7 @@ class Rules:
         return predicted
 
 
-def _copy_peer_list_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
+def _copy_peer_list_with_links(view: View, linked: Set[str], gone: frozenset[str]) -> View:
     """Return a copy of a member's peer list in which the peers in ``linked`` are connected and synchronised."""
     peers = frozenset(linked)
     down = view.down - peers - gone

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Chooses the membership rules for a system without a built-in driver, from the user's description of that system."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from .base import Rules

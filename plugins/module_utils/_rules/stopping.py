@@ -7,13 +7,12 @@ A member counts as running only if it has just responded. An unreachable member 
 because the other members may still reach it.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import replace
 from functools import cached_property
-from typing import AbstractSet, Collection, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from .._model.findings import Code, Refusal
 from .._model.graph import find_connected_groups
@@ -67,7 +66,7 @@ class StopRules:
         readiness: ReplicationState,
         policy: Policy,
         in_maintenance: Mapping[str, str],
-        pending_change: Optional[str] = None,
+        pending_change: str | None = None,
     ) -> None:
         self._desired = desired
         self._observation = observation
@@ -133,7 +132,7 @@ class StopRules:
         warnings = (*self._stop_warnings(running, at_risk), *(risk.cause for risk in risks if not risk.refusal))
         return StopDecision(tuple(dict.fromkeys(obstacles)), warnings)
 
-    def why_members_can_never_stop_together(self, names: AbstractSet[str]) -> str:
+    def why_members_can_never_stop_together(self, names: Set[str]) -> str:
         """Return why these members could not all stop even if the cluster were healthy, or an empty string."""
         table, policy = self._table, self._policy
         if not table:
@@ -202,7 +201,7 @@ class StopRules:
         advice = f"add {abbreviate_names(lost)} to policy.accept_loss, {once}"
         return replace(risk, cause=f"{risk.cause}. To accept that, {advice}", code=Reason.LAST_COPY)
 
-    def _unchecked_system_risks(self, names: AbstractSet[str]) -> Iterator[StopRisk]:
+    def _unchecked_system_risks(self, names: Set[str]) -> Iterator[StopRisk]:
         """Yield a risk for each node of a mesh that runs a data system. It is a refusal if a driver could check it."""
         for name in natural_sorted(names & self._observation.views.keys()) if not self._table else ():
             report = self._observation.views[name].table
@@ -215,7 +214,7 @@ class StopRules:
                 else:
                     yield StopRisk.of(name, fact)
 
-    def _as_before_drain(self, group: ReplicaGroup, names: AbstractSet[str]) -> ReplicaGroup:
+    def _as_before_drain(self, group: ReplicaGroup, names: Set[str]) -> ReplicaGroup:
         """Count the running replicas as current if the drain of these members has already cost the group its majority.
 
         Without a majority no replica can prove that it is current, so the check before the drain must do.
@@ -225,7 +224,7 @@ class StopRules:
             return group._replace(current=left & self._table.running_member_names)
         return group
 
-    def _joint_risks(self, names: AbstractSet[str]) -> Iterable[StopRisk]:
+    def _joint_risks(self, names: Set[str]) -> Iterable[StopRisk]:
         find = self._readiness.joint_risks
         return find(names) if find and len(names) > 1 else ()
 
@@ -234,7 +233,7 @@ class StopRules:
         is_lost = self._table and any(entry.lost and entry.name == name for entry in self._table.entries)
         return why.reason if why else "its ID is in driver_config.lost" if is_lost else "the source does not list it"
 
-    def _refuse_while_others_are_in_maintenance(self, names: AbstractSet[str]) -> Iterator[Refusal]:
+    def _refuse_while_others_are_in_maintenance(self, names: Set[str]) -> Iterator[Refusal]:
         """Yield an obstacle for each other member that is in maintenance or drained.
 
         A cluster with a member table allows only one maintenance at a time. A drained member counts even if no
@@ -248,7 +247,7 @@ class StopRules:
             advice = "To put that member back into service, run selfheal.cluster.maintenance for it with state: absent"
             yield Refusal(f"{other} is drained. {advice}", Reason.MAINTENANCE)
 
-    def _shard_stop_blockers(self, names: AbstractSet[str], voters: AbstractSet[str]) -> Iterator[Refusal]:
+    def _shard_stop_blockers(self, names: Set[str], voters: Set[str]) -> Iterator[Refusal]:
         """Yield an obstacle if stopping the members would leave a shard fewer replicas than ``policy.min_tolerance``.
 
         The quorum of primaries needs no check, because a replica takes over before a primary stops.
@@ -262,13 +261,13 @@ class StopRules:
                     Reason.MIN_TOLERANCE,
                 )
 
-    def _quorum_stop_blockers(self, names: AbstractSet[str], table: MemberTable) -> Iterator[Refusal]:
+    def _quorum_stop_blockers(self, names: Set[str], table: MemberTable) -> Iterator[Refusal]:
         if table.blocker:
             yield table.blocker
         elif table.fails_over:
             yield from self._shard_stop_blockers(names, {entry.name for entry in table.voters})
 
-    def _vote_risks(self, names: AbstractSet[str], table: MemberTable) -> Iterator[StopRisk]:
+    def _vote_risks(self, names: Set[str], table: MemberTable) -> Iterator[StopRisk]:
         """Yield a risk if too few votes would be left without these members."""
         voters = {entry.name for entry in table.voters}
         if table.blocker or table.fails_over or not table.has_votes or not names & voters:
@@ -292,7 +291,7 @@ class StopRules:
                 Reason.MIN_TOLERANCE,
             )
 
-    def _advise_on_lost_quorum(self, stopping: AbstractSet[str], failed: AbstractSet[str], table: MemberTable) -> str:
+    def _advise_on_lost_quorum(self, stopping: Set[str], failed: Set[str], table: MemberTable) -> str:
         """Return the next step, or an empty string if a healthy cluster cannot avoid the loss of its quorum."""
         others = {entry.name for entry in table.voters} - stopping
         unhealthy = {*failed, *(one for one in others if one in self._readiness.lag_causes)}
@@ -330,7 +329,7 @@ class StopRules:
             return serving
         return frozenset(name for name in serving if serving - views[name].connected_peers <= {name})
 
-    def _is_mesh_split_without(self, names: AbstractSet[str]) -> bool:
+    def _is_mesh_split_without(self, names: Set[str]) -> bool:
         """Return True if the running members would form disconnected groups if these members stopped.
 
         This is called for every member, so the common cases avoid a graph search.
@@ -341,7 +340,7 @@ class StopRules:
             return True
         return len(find_connected_groups(self._observation.views, self._serving_nodes - names)) > 1
 
-    def _mesh_stop_blockers(self, names: AbstractSet[str]) -> Iterator[Refusal]:
+    def _mesh_stop_blockers(self, names: Set[str]) -> Iterator[Refusal]:
         staying = len(self._serving_nodes) - len(self._serving_nodes & names)
         if staying < self._policy.min_nodes:
             out = self.members - self._serving_nodes - names
@@ -372,7 +371,7 @@ class StopRules:
             )
         return ""
 
-    def _stop_warnings(self, names: AbstractSet[str], at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:
+    def _stop_warnings(self, names: Set[str], at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:
         for name in natural_sorted(names):
             optional = [group.name for group in at_risk if group.is_optional and name in group.replicas]
             if optional:
@@ -389,13 +388,13 @@ def _apply_will_return(risk: StopRisk, will_return: Collection[str]) -> StopRisk
     return replace(risk, cause=f"{risk.cause}. {advice}")
 
 
-def _describe_votes(running: AbstractSet[str], table: MemberTable) -> str:
+def _describe_votes(running: Set[str], table: MemberTable) -> str:
     if table.unassigned_votes or any(entry.weight > 1 for entry in table.voters):
         return f"{table.count_votes(running)} of {table.total_votes} votes would be left"
     return f"{len(running)} of {len(table.voters)} voters would run"
 
 
-def _is_replica_group_at_risk(group: ReplicaGroup, names: AbstractSet[str]) -> bool:
+def _is_replica_group_at_risk(group: ReplicaGroup, names: Set[str]) -> bool:
     return bool(names & group.replicas) and len(group.current - names) < group.required
 
 
@@ -406,7 +405,7 @@ def _describe_lag(behind: Sequence[ReplicaGroup]) -> str:
     return f"the member's replicas of {names} have not caught up"
 
 
-def _role_risk(group: ReplicaGroup, names: AbstractSet[str]) -> StopRisk:
+def _role_risk(group: ReplicaGroup, names: Set[str]) -> StopRisk:
     left = len(group.current - names)
     count = f"only {left} of the {group.required} members needed" if left else "no member"
     sentences = [f"stopping {_list(names)} would leave {count} for {group.name}"]
@@ -418,7 +417,7 @@ def _role_risk(group: ReplicaGroup, names: AbstractSet[str]) -> StopRisk:
     return StopRisk.of(min(names), ". ".join(sentences), Reason.LAST_COPY)
 
 
-def _replica_risks(at_risk: Sequence[ReplicaGroup], names: AbstractSet[str]) -> Iterator[StopRisk]:
+def _replica_risks(at_risk: Sequence[ReplicaGroup], names: Set[str]) -> Iterator[StopRisk]:
     roles = [_role_risk(group, names) for group in at_risk if group.is_role]
     for reason in (Reason.LAST_COPY, Reason.NO_QUORUM):
         yield from [risk for risk in roles if risk.code == reason][:_MAX_ROLES_SHOWN]
@@ -444,5 +443,5 @@ def _replica_risks(at_risk: Sequence[ReplicaGroup], names: AbstractSet[str]) -> 
         )
 
 
-def _list(names: AbstractSet[str]) -> str:
+def _list(names: Set[str]) -> str:
     return " and ".join(natural_sorted(names))

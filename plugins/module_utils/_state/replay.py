@@ -7,9 +7,8 @@ Such a run stops whenever Ansible must run a task file, and is then replayed fro
 results of earlier state reads and writes.
 """
 
-from __future__ import annotations
-
-from typing import Any, Callable, Iterator, Optional, Sequence, TypeVar, cast
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, cast
 
 from .._model.findings import Code, Finding
 from .._model.options import Topology
@@ -18,8 +17,6 @@ from .storage.backend import Change, Lock, LostStateError, StateBackend, StateEr
 from .storage.clock import ClockReading
 from .storage.schema import State, decode_state, encode_state
 from .topology_state import TopologyState, open_state
-
-T = TypeVar("T")
 
 
 class Replay:
@@ -31,7 +28,7 @@ class Replay:
     def __init__(self, learned: Sequence[Any]) -> None:
         self.learned = list(learned)
         self._next = 0
-        self._end: Optional[Exception] = None
+        self._end: Exception | None = None
 
     def block_state_access(self, error: Exception) -> None:
         """Make all further state reads and writes raise ``error``.
@@ -40,7 +37,7 @@ class Replay:
         """
         self._end = error
 
-    def run_once_and_cache(self, access_once: Callable[[], T]) -> T:
+    def run_once_and_cache[T](self, access_once: Callable[[], T]) -> T:
         if self._end:
             raise self._end
         if self._next == len(self.learned):
@@ -48,9 +45,7 @@ class Replay:
         self._next += 1
         return cast(T, self.learned[self._next - 1])
 
-    def open_state(
-        self, topology: Topology, memory: Optional[str], converges: bool, file: Optional[str]
-    ) -> TopologyState:
+    def open_state(self, topology: Topology, memory: str | None, converges: bool, file: str | None) -> TopologyState:
         """Open the topology's state so that every access goes through this cache."""
         state = open_state(
             topology, memory, converges=converges, cluster_file=file, wrap=lambda one: _ReplayedBackend(self, one)
@@ -68,7 +63,7 @@ class _ReplayedBackend(StateBackend):
         self._warnings: list[list[str]] = []
         backend.warn = lambda finding: self._warnings.append([finding.reason, finding.code.value])
 
-    def run_once(self, access: Callable[[], T]) -> T:
+    def run_once[T](self, access: Callable[[], T]) -> T:
         def access_and_serialize() -> dict[str, Any]:
             self._warnings.clear()
             try:
@@ -95,7 +90,7 @@ class _ReplayedBackend(StateBackend):
     def expire_cache(self) -> None:
         self._backend.expire_cache()
 
-    def read(self, now: ClockReading) -> Optional[State]:
+    def read(self, now: ClockReading) -> State | None:
         return self._access_state(lambda: self._backend.read(now), now)
 
     def update(self, change: Change, now: ClockReading, synced: bool) -> State:
@@ -115,8 +110,8 @@ class _ReplayedBackend(StateBackend):
     def open_other(self, location: str, topology: str) -> StateBackend:
         return self._backend.open_other(location, topology)
 
-    def _access_state(self, access: Callable[[], Optional[State]], now: ClockReading) -> Optional[State]:
-        def access_and_encode() -> Optional[str]:
+    def _access_state(self, access: Callable[[], State | None], now: ClockReading) -> State | None:
+        def access_and_encode() -> str | None:
             state = access()
             return encode_state(state, now).decode() if state else None
 
@@ -131,11 +126,11 @@ class _ReadOnlyLock(Lock):
     detects the changes of other runs from the state.
     """
 
-    def __init__(self, describe_holder: Callable[[], Optional[str]]) -> None:
+    def __init__(self, describe_holder: Callable[[], str | None]) -> None:
         self._describe_holder = describe_holder
 
-    async def acquire(self, timeout: float) -> Optional[str]:
+    async def acquire(self, timeout: float) -> str | None:
         return self.describe_current_holder()
 
-    def describe_current_holder(self) -> Optional[str]:
+    def describe_current_holder(self) -> str | None:
         return self._describe_holder()

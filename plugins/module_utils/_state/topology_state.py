@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The entry point to all the state that is kept between the runs of one topology."""
 
-from __future__ import annotations
-
 import logging
 import os
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import Callable, Optional, Sequence
 
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.nodes import Discovery
@@ -71,7 +69,7 @@ class TopologyState:
     def __init__(
         self,
         topology: Topology,
-        backend: Optional[StateBackend] = None,
+        backend: StateBackend | None = None,
         lock_timeout: float = 0.0,
         context: RunContext = _BY_HAND,
         clock: Callable[[], ClockReading] = now,
@@ -104,7 +102,7 @@ class TopologyState:
         self._retries_backend = backend is not None
 
     @property
-    def location(self) -> Optional[str]:
+    def location(self) -> str | None:
         """Where the topology's state is stored, or None if it is kept only in memory."""
         return self.store.backend.location if self.store.backend else None
 
@@ -113,7 +111,7 @@ class TopologyState:
         """Whether later runs will know what this run stores."""
         return bool(self.location and not self.why_temporary)
 
-    def build_state_summary(self, discovery: Optional[Discovery], observation: Observation) -> StateSummary:
+    def build_state_summary(self, discovery: Discovery | None, observation: Observation) -> StateSummary:
         """Summarize the stored state for the module result's key ``memory``."""
         scheduled = self.store.state.scheduled
         return {
@@ -145,7 +143,7 @@ class TopologyState:
             self.findings.clear()
         return findings
 
-    def _describe_temporary_state(self, backend: Optional[StateBackend], job: str) -> str:
+    def _describe_temporary_state(self, backend: StateBackend | None, job: str) -> str:
         state = self.store.state
         has_outlived_a_job = state.ran is not None and state.job != job
         if not job or self.store.is_remote or has_outlived_a_job:
@@ -161,12 +159,12 @@ class TopologyState:
 
 def open_state(
     topology: Topology,
-    memory: Optional[str],
+    memory: str | None,
     lock_timeout: float = 0.0,
     *,
     converges: bool = False,
     loops: bool = False,
-    cluster_file: Optional[str] = None,
+    cluster_file: str | None = None,
     clock: Callable[[], ClockReading] = now,
     wrap: Callable[[StateBackend], StateBackend] = lambda backend: backend,
 ) -> TopologyState:
@@ -223,7 +221,7 @@ def _check_place(backend: StateBackend, is_default: bool) -> list[Finding]:
 
 
 def _open_state_for_trial(
-    topology: Topology, backend: Optional[StateBackend], copy: ProjectCopy, makes_current: bool
+    topology: Topology, backend: StateBackend | None, copy: ProjectCopy, makes_current: bool
 ) -> TopologyState:
     """Return a state that has only the stored lists, names and pause. It is written only to store the trial's list."""
     state = TopologyState(topology, backend if makes_current else None, copy=copy)

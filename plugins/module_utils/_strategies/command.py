@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``command``: a program prints a list of nodes, in the form that the strategy ``static`` takes."""
 
-from __future__ import annotations
-
 import json
 import os
-from typing import Any, Mapping, NoReturn, Union
+from collections.abc import Mapping
+from typing import Any, NoReturn
 
 from .._io.process import MAX_OUTPUT_BYTES
 from .._io.programs import find_program, sanitize_program_message
@@ -76,12 +75,12 @@ def _parse_lines(label: str, output: bytes, is_json: bool) -> list[tuple[str, An
     names = [None if line in ("null", "None") else line for line in lines]
     return [
         (f"line {number} of the output", _parse_json(f"{label}, in line {number},", line) if is_json else name)
-        for number, (line, name) in enumerate(zip(lines, names), 1)
+        for number, (line, name) in enumerate(zip(lines, names, strict=True), 1)
         if line
     ]
 
 
-def _parse_json(label: str, text: Union[str, bytes], advice: str = "") -> Any:
+def _parse_json(label: str, text: str | bytes, advice: str = "") -> Any:
     """Parse one JSON value. Errors never quote the text, because it may contain a secret."""
     try:
         return json.loads(text, object_pairs_hook=_reject_duplicate_json_keys, parse_constant=_reject_json_constant)

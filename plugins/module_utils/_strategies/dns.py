@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``dns``: each A and AAAA record of a name is a node ``<basename>@<address>``."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from ipaddress import IPv6Network
-from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
+from typing import Any
 
 from .._model.addresses import (
     IpAddress,
@@ -25,7 +24,7 @@ from .common.dns_node_hosts import apply_node_host
 from .common.resolver import QueryResult, query_records
 from .common.service_names import service_cluster_ip, service_from_dns_name
 
-Prefixes = Callable[[], Sequence[IPv6Network]]
+type Prefixes = Callable[[], Sequence[IPv6Network]]
 
 # RFC 7050: this name has only A records, so any AAAA record for it was synthesized by DNS64.
 _IPV4_ONLY = "ipv4only.arpa."
@@ -63,7 +62,7 @@ def discovery_from_records(config: Mapping[str, Any], result: QueryResult) -> Di
 
 
 def nodes_from_addresses(
-    basename: Optional[str], addresses: Iterable[str], prefixes: Prefixes = tuple
+    basename: str | None, addresses: Iterable[str], prefixes: Prefixes = tuple
 ) -> tuple[list[Node], list[str]]:
     """Build one node for each usable IP address in a DNS answer.
 

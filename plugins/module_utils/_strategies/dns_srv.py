@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``dns_srv``: each SRV record (RFC 2782) of a name is a node ``<basename>@<target>``."""
 
-from __future__ import annotations
-
 import re
-from typing import Any, Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from .._model.addresses import normalize_host, usable_addresses
 from .._model.errors import OptionError
@@ -57,7 +56,7 @@ def _has_addresses(config: Mapping[str, Any], result: QueryResult, service: str)
 
 
 def nodes_from_srv_records(
-    basename: Optional[str], answer: RecordsAnswer, several_ports: bool = False, query: str = ""
+    basename: str | None, answer: RecordsAnswer, several_ports: bool = False, query: str = ""
 ) -> tuple[list[Node], list[str]]:
     """Turn SRV records into nodes.
 

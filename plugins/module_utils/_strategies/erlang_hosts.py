@@ -3,15 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``erlang_hosts``: every node that is registered with the epmd of a host in ``.hosts.erlang``."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os
 import re
 import shutil
 import stat
-from typing import Any, Iterator, Mapping, Optional
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._io.text import decode_file
 from .._model.addresses import normalize_host
@@ -29,7 +28,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     """
     hosts = read_hosts_file(config["hosts_file"])
     answers = asyncio.run(query_epmds(hosts, config["epmd_port"], config["timeout"]))
-    return discovery_from_epmd_answers(dict(zip(hosts, answers))).derive(is_generated=True)
+    return discovery_from_epmd_answers(dict(zip(hosts, answers, strict=True))).derive(is_generated=True)
 
 
 def discovery_from_epmd_answers(answers: Mapping[str, EpmdAnswer]) -> Discovery:
@@ -61,7 +60,7 @@ _MAX_HOSTS = 4096
 _NOT_FOUND = (errno.ENOENT, errno.ENOTDIR)
 
 
-def read_hosts_file(configured_path: Optional[str]) -> list[str]:
+def read_hosts_file(configured_path: str | None) -> list[str]:
     """Return the distinct hosts of a hosts file, in order.
 
     :param configured_path: the file; None for the first ``.hosts.erlang`` in the search path of Erlang's ``net_adm``.
@@ -89,7 +88,7 @@ def _hosts_file_search_path() -> Iterator[str]:
         yield root
 
 
-def _erlang_root() -> Optional[str]:
+def _erlang_root() -> str | None:
     """Find Erlang's installation directory (``code:root_dir/0``), starting from the ``erl`` on PATH."""
     erl = shutil.which("erl")
     if not erl:
@@ -102,7 +101,7 @@ def _erlang_root() -> Optional[str]:
     return directory if is_root else None
 
 
-def _read_file(path: str) -> Optional[bytes]:
+def _read_file(path: str) -> bytes | None:
     """Return the content of the file, or None if it does not exist."""
     try:
         with open(path, "rb", opener=_open_nonblocking) as file:

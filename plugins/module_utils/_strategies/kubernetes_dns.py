@@ -6,10 +6,9 @@
 It corresponds to libcluster's ``Kubernetes.DNS``.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from .._model.errors import DiscoveryError, OptionError
 from .._model.nodes import Discovery

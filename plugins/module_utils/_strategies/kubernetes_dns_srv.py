@@ -6,9 +6,8 @@
 It corresponds to libcluster's ``Kubernetes.DNSSRV``.
 """
 
-from __future__ import annotations
-
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from .._model.host_templates import SERVICE_SRV_FIELDS
 from .._model.nodes import Discovery

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``local_epmd``: every node that is registered with the epmd of this machine."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
-from typing import Any, Iterable, Mapping
+from collections.abc import Iterable, Mapping
+from typing import Any
 
 from .._erldist import epmd
 from .._model.endpoints import parse_port

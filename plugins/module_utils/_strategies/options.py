@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options of the strategies that are a single file. They are apart from the code, because every run loads them."""
 
-from __future__ import annotations
-
+from collections.abc import Collection, Mapping
 from functools import partial
-from typing import Any, Collection, Mapping
+from typing import Any
 
 from .._io.programs import ARGV
 from .._model.errors import OptionError

@@ -8,13 +8,12 @@ They are read from Rancher's metadata service.
 https://rancher.com/docs/rancher/v1.6/en/rancher-services/metadata-service/
 """
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json
 import re
-from typing import Any, Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 from urllib.parse import urlsplit
 
 from .._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
@@ -64,7 +63,7 @@ def _check_host(host: str) -> None:
 def _decode_json(body: bytes) -> Any:
     try:
         return json.loads(body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise DiscoveryError(
             f"the response is not JSON ({len(body)} bytes); check that config.host is Rancher's metadata service"
         ) from None
@@ -112,7 +111,7 @@ _HEALTHY = (None, "healthy", "updating-healthy")
 _ATTRIBUTES = ("name", "uuid", "host_uuid", "state", "health_state")
 
 
-def parse_service(basename: Optional[str], service: Any) -> Discovery:
+def parse_service(basename: str | None, service: Any) -> Discovery:
     """Build a discovery with one node for each container of a Rancher service that is not stopped.
 
     :param service: the decoded response to ``self/service``.
@@ -184,7 +183,7 @@ def _is_container(value: Any) -> bool:
     return all(value.get(key) is None or isinstance(value[key], str) for key in _ATTRIBUTES)
 
 
-def _node_from_container(basename: Optional[str], container: Mapping[str, Any]) -> Node:
+def _node_from_container(basename: str | None, container: Mapping[str, Any]) -> Node:
     """Convert a container to a node; raise _UnusableContainer if it has no usable address."""
     subject = f"container {str(container.get('name') or container.get('uuid'))[:80]!r} ({container['state'][:80]})"
     ips = container.get("ips")
@@ -206,7 +205,7 @@ def _node_from_container(basename: Optional[str], container: Mapping[str, Any]) 
     return Node(name, address, _node_state(container), attributes, port, port is not None)
 
 
-def _single_published_port(published: Any) -> Optional[int]:
+def _single_published_port(published: Any) -> int | None:
     """Return the container's port if it publishes exactly one TCP port, as in ``0.0.0.0:8080:80/tcp``."""
     entries = published if isinstance(published, list) else ()
     ports = {str(one).rpartition(":")[2].partition("/")[0] for one in entries if not str(one).endswith("/udp")}

@@ -7,11 +7,10 @@ Ansible compiles each imported file of a collection in every run, so a strategy'
 uses it. The imports are statements, because Ansible reads those to decide which files a remote host gets.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Any, Callable, Mapping
+from typing import Any
 
 from .._io.tasks import run_until_first_error
 from .._io.threads import start_daemon_thread

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``static``: the nodes are listed in the topology's ``config.nodes``."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from .._model.errors import OptionError
 from .._model.nodes import Discovery, Node

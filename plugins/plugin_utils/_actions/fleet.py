@@ -7,8 +7,6 @@ The role ``converge`` then uses ordinary Ansible tasks to call hooks, and to run
 process.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Iterator, Mapping

@@ -7,8 +7,6 @@ If the module would run on the controller with the same user, Python and environ
 directly. This saves about a second of packing and starting the module. Otherwise Ansible runs the ordinary module.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Callable, Mapping
@@ -54,7 +52,7 @@ if TYPE_CHECKING:
     from .._monitor.task_reporter import TaskReporter
 
 
-FollowEvents = Callable[[], AbstractContextManager[Any]]
+type FollowEvents = Callable[[], AbstractContextManager[Any]]
 """Returns a context manager that prints the events of one run."""
 
 

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules for a task whose topology is in the inventory: it runs where the topology's own runs do."""
 
-from __future__ import annotations
-
 import fcntl
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -61,7 +59,7 @@ class NamedTask:
         return bool(boolean(C.config.get_config_value("DEFAULT_BECOME") if value is None else value, strict=False))
 
     @contextmanager
-    def waiting_for_other_hosts(self) -> Iterator[None]:
+    def waiting_for_other_hosts(self) -> Generator[None]:
         """Heal for one host of the play at a time, also if they share no run and the topology stores no state."""
         with Path(C.DEFAULT_LOCAL_TMP, f"{self.topology.name.encode().hex()[:200]}.lock").open("wb") as file:
             fcntl.flock(file, fcntl.LOCK_EX)

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the module ``event_queue`` where the topology's state is, and completes its event."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from typing import Any

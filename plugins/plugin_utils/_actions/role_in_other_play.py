@@ -7,8 +7,6 @@ One host of the play includes the role's tasks through a generated task file. Th
 the hooks, to the topology's place. It also gives them the topology's variables, which Ansible has no keyword for.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

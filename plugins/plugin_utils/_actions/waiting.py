@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option ``wait_timeout`` of ``membership``: repeats the run until the play's nodes are connected members."""
 
-from __future__ import annotations
-
 import math
 import os
 import time
@@ -32,7 +30,7 @@ from .._runner.event_tail import print_to_stderr
 from .._runner.interruption import is_interrupted
 from .awaited_hosts import AwaitedHosts, Outstanding
 
-Result = dict[str, Any]
+type Result = dict[str, Any]
 
 _PAUSE, _LONGEST_PAUSE = 1.0, 30.0
 _REPORT_INTERVAL = 15.0

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns the differences between successive discoveries of a topology into events. It does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 
@@ -21,7 +19,7 @@ EMPTY_SOURCE_MESSAGE = (
     "The source lists no nodes. Departed nodes are not reported until the source lists at least one node."
 )
 
-SourceEvent = dict[str, Any]
+type SourceEvent = dict[str, Any]
 
 
 class MembershipDiff:

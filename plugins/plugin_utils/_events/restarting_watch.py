@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keeps the watch on a discovery source running, by restarting the watch whenever it ends."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The event source ``membership``, which polls each topology's source and emits an event when its nodes change."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Delivers a loop's events to its hook ``on_event`` while the loop runs. Each topology has a thread for that."""
 
-from __future__ import annotations
-
 import fcntl
 import math
 import os

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A child ``ansible-playbook`` that runs one topology's hook for a series of events."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import IO, Any
@@ -28,7 +26,7 @@ _EXIT_TIMEOUT = 2.0
 
 
 @contextmanager
-def start_hook_process(command: CommandLine, hook: Hook, show: Callable[[str], object]) -> Iterator[HookProcess]:
+def start_hook_process(command: CommandLine, hook: Hook, show: Callable[[str], object]) -> Generator[HookProcess]:
     """Run the playbook during the block, or raise OSError. ``show`` receives each line of its output."""
     in_memory = MEMORY_DIRECTORY if os.access(MEMORY_DIRECTORY, os.W_OK) else C.DEFAULT_LOCAL_TMP
     remove_leftovers(Path(in_memory))

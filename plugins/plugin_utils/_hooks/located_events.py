@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Gives the events of hooks their node's address and inventory host."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -31,7 +29,7 @@ HOOKS = {
 """The option that names the hook for each event or refusal. The role's variables hold the same table."""
 _DEPARTURES = ("left", "came_back", LEFT)
 
-Event = Mapping[str, Any]
+type Event = Mapping[str, Any]
 
 
 def begin_event_hook(stored: Event, variables: Mapping[str, Any], templar: Templar) -> Event:
@@ -67,7 +65,7 @@ def begin_hooks(
     machines = describe_user_hosts(variables, templar) if any(nodes) else {}
     named = find_discovered_hosts(topology, variables) if any(nodes) else {}
     located, unmatched, problems = [], set(), []
-    for event, identity, hosts in zip(events, nodes, _match_hosts(events, nodes, machines)):
+    for event, identity, hosts in zip(events, nodes, _match_hosts(events, nodes, machines), strict=False):
         if not identity:
             located.append({**event, "address": None, "host": None})
             continue
@@ -119,7 +117,7 @@ def _match_hosts(
     for has_left in (False, True):
         members = {
             key: node
-            for key, node, event in zip(keys, nodes, events)
+            for key, node, event in zip(keys, nodes, events, strict=False)
             if node and (event["event"] in _DEPARTURES) == has_left
         }
         if members and machines:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides how the hooks of a loop are run, and says so when the loop starts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ...module_utils._reconcile.event_delivery import QUEUE_SPEC

@@ -6,8 +6,6 @@
 The playbook creates the file ``ready`` when it can take an event. The loop replaces that file with ``event``.
 """
 
-from __future__ import annotations
-
 import fcntl
 import json
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads and validates the options that the role ``converge`` handles itself: hooks, and user-supplied task files."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Mapping
 from itertools import chain
@@ -147,5 +145,5 @@ class RoleOptions:
         """Return the value of ``topology_<option>``, or None if it is unset or undefined."""
         try:
             return self._resolve(f"topology_{option}") if f"topology_{option}" in self._variables else None
-        except (AnsibleUndefinedVariable, AnsibleValueOmittedError):
+        except AnsibleUndefinedVariable, AnsibleValueOmittedError:
             return None

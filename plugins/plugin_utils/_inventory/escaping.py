@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Prevents Ansible from evaluating untrusted text as a template."""
 
-from __future__ import annotations
-
 import re
 
 _TEMPLATE = re.compile(r"\{(?=[{%#])")

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detects words in ``--extra-vars`` that Ansible drops. It reads ``-e "for=2 hours"`` as two seconds."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from ansible import context

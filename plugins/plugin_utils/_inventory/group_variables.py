@@ -7,8 +7,6 @@ Ansible's variable manager applies the precedence. It is queried for a host that
 variables, ``host_vars`` or facts. Ansible's warnings are hidden, because they quote lines that may hold secrets.
 """
 
-from __future__ import annotations
-
 import copy
 import os
 import shlex

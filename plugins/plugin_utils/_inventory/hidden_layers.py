@@ -6,8 +6,6 @@
 A task could not see those values, so their limits would vanish.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property
@@ -24,7 +22,7 @@ from .cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES, TOPOLOGIES, load_vars
 from .group_variables import IS_READING_GROUPS
 from .raw_text import is_cluster_file
 
-Layer = Mapping[str, Any]
+type Layer = Mapping[str, Any]
 
 
 class HiddenLayers:
@@ -64,7 +62,7 @@ class HiddenLayers:
         managers = [InventoryManager(self._loader, [], parse=False) for _source in sources] if sources[1:] else []
         token = IS_READING_GROUPS.set(True)
         try:
-            for manager, source in zip(managers, sources):
+            for manager, source in zip(managers, sources, strict=False):
                 with hide_messages(Display()), suppress(AnsibleError):  # Ansible has reported these
                     manager.parse_source(source, cache=True)
         finally:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keeps a cluster file's plain-text secrets out of the inventory, because inventories get printed and exported."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -62,7 +60,7 @@ def with_secrets_read(variable: str, value: Any, variables: Mapping[str, Any], l
     try:
         text = str(loader.get_text_file_contents(path)).rstrip()
         return {**value, **{key: value_in_text(text, variables["inventory_hostname"], option, key) for key in keys}}
-    except (AnsibleError, LookupError, TypeError):
+    except AnsibleError, LookupError, TypeError:
         return value
 
 

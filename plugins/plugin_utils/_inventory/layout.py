@@ -7,8 +7,6 @@ A key at the wrong level is usually an unknown option there, which ``cluster_fil
 YAML nodes: the key lands outside its topology, in a text or in a free-form dictionary, or it replaces an earlier key.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Collection, Iterator, Mapping
@@ -38,7 +36,7 @@ _FREE_FORM: Mapping[str, Collection[str]] = {
 _KEY_AT_START = re.compile(r"\s*(\w+):(\s|$)")
 _LINE_BREAK = re.compile("\r\n|[\r\n\x85\u2028\u2029]")
 
-Entry = tuple[Node, Node]
+type Entry = tuple[Node, Node]
 
 
 class _Slip(NamedTuple):
@@ -243,7 +241,7 @@ def _entries(node: Node | None) -> list[Entry]:
 
 
 def _with_previous(node: Node) -> Iterator[tuple[Entry | None, Entry]]:
-    return zip([None, *_entries(node)], _entries(node))
+    return zip([None, *_entries(node)], _entries(node), strict=False)
 
 
 def _merge_sources(value: Node) -> list[Node]:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adds the hosts that the option ``hostnames`` names. Any of them may be a host of the user's own inventory too."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Mapping

@@ -6,8 +6,6 @@
 The outcome is therefore the same in every order of the inventories.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Mapping
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Makes pods into hosts for the connection plugin ``kubernetes.core.kubectl`` (option ``pod_hosts``)."""
 
-from __future__ import annotations
-
 import os
 from hashlib import sha256
 from typing import Any

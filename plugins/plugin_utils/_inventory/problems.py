@@ -8,8 +8,6 @@ So the errors are printed here and the file counts as parsed, unless Ansible is 
 inventories.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from functools import cached_property
@@ -84,7 +82,7 @@ class InventoryProblems:
         try:
             with Path(self._path).open(encoding="utf-8") as file:
                 return yaml.compose(file, yaml.SafeLoader)
-        except (OSError, ValueError, yaml.YAMLError):  # for example an encrypted file
+        except OSError, ValueError, yaml.YAMLError:  # for example an encrypted file
             return None
 
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses inventory files with plain PyYAML, for callers that need only a single value."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -45,7 +43,7 @@ def parse_inventory_text(text: str) -> Any:
     """
     try:
         return yaml.load(text, Loader=_FastLoader)  # noqa: S506 (a safe loader)
-    except (yaml.YAMLError, ValueError):  # ValueError: an impossible date
+    except yaml.YAMLError, ValueError:  # ValueError: an impossible date
         return None
 
 

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Option validation, discovery and secret masking, shared by the plugins that run on the controller."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
+from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from hashlib import sha256
-from typing import Any, Callable, Collection, Mapping, TypeVar
+from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -28,8 +27,7 @@ from ...module_utils._model.options import Source
 from ...module_utils._model.suggestions import join_problems, unknown_options
 from ...module_utils._strategies.registry import discover
 
-Spec = Mapping[str, Mapping[str, Any]]
-T = TypeVar("T")
+type Spec = Mapping[str, Mapping[str, Any]]
 
 
 class PluginError(Exception):
@@ -57,7 +55,7 @@ class UnknownOptionsError(PluginError):
     def __init__(self, subject: str, problems: Mapping[str, str]) -> None:
         texts = [f"{option}: {problem}" for option, problem in problems.items()]
         texts[0] = subject + texts[0]
-        self.parts = [PluginError(text, option) for text, option in zip(texts, problems)]
+        self.parts = [PluginError(text, option) for text, option in zip(texts, problems, strict=True)]
         super().__init__(join_problems(texts), self.parts[0].option)
 
 
@@ -190,11 +188,11 @@ def _api_server_cache_key(config: Mapping[str, Any]) -> Any:
 
     try:
         return api_server_key(defaultdict(lambda: None, config))
-    except (ClusterError, TypeError, ValueError):
+    except ClusterError, TypeError, ValueError:
         return None
 
 
-def call_with_masked_errors(topology: str, params: Mapping[str, Any], function: Callable[[], T]) -> T:
+def call_with_masked_errors[T](topology: str, params: Mapping[str, Any], function: Callable[[], T]) -> T:
     """Call the function, and convert any error into a ``PluginError`` with secrets masked."""
     option = ""
     try:

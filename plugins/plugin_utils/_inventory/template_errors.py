@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Explains why a template of a cluster file failed, with the option and its line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

@@ -11,8 +11,6 @@ An inventory plugin has no API for that. So this file replaces the inventory's d
 the evaluation of host patterns. Neither changes anything for an inventory without a cluster file.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
@@ -32,7 +30,7 @@ from ansible.utils.display import Display
 from ...module_utils._private_api import intercept_host_patterns
 from .cluster_file import ADD_HOST, DEFINITION_GROUP_PREFIX, NODE_GROUP_PREFIX, TOPOLOGIES, definition_group_name
 
-_Evaluate = Callable[[list[str]], list[Host]]
+type _Evaluate = Callable[[list[str]], list[Host]]
 _WILDCARD = re.compile(r"^~|[*?[]")
 _EVERY_HOST = "selfheal_every_host"
 """A pattern for the listed and the unlisted hosts."""

@@ -6,8 +6,6 @@
 Only names are checked. A value may be a secret, or a template that is expensive to resolve.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from fnmatch import fnmatchcase

@@ -7,8 +7,6 @@ The topology's host holds no variable of the group. Each of its templates is rep
 ``topology_value``, which reads the template from the cluster file and evaluates it here when a task needs it.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -178,7 +176,7 @@ class TopologyTemplates:
             params = {"strategy": "inventory", "config": check_type_dict(self._templar.template(config))}
             config = with_controller_paths(params, self._directory)["config"]
             sources = split_list_items(map(str, check_type_list(config.get("sources"))), at_blanks=False)
-        except (AnsibleError, TypeError):
+        except AnsibleError, TypeError:
             raise PluginError(
                 f"must be a list of paths that needs no variable of {VARS_FROM}, because the group is read from there",
                 "config.sources",

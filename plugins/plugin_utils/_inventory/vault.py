@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Makes the Vault passwords of this Ansible run available to the ``ansible-inventory`` that a discovery starts."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from contextlib import suppress

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keeps a new loop from publishing the lasting conditions, such as a pause, that the last loop has published."""
 
-from __future__ import annotations
-
 import time
 
 from ...module_utils._model.findings import Code

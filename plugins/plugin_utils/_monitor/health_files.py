@@ -21,14 +21,12 @@ The files in ``events/`` last as long as the pod, so that a new run neither repe
 ``NAME.unsent``: the Events that a process could not send before it ended.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import json
 import os
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -45,7 +43,7 @@ _MAX_CAUSE_LENGTH = 900
 _STARTUP = "startup"
 _ONE_PROCESS, _DUE, _HANDOVER = "one_process", "due", "handover"
 
-Condition = tuple[str, str, str]
+type Condition = tuple[str, str, str]
 """The name, the node and the reason of an event that describes a lasting state."""
 
 
@@ -82,7 +80,7 @@ class HealthFiles:
         self._remove(f"{process}.alive")
 
     @contextmanager
-    def starting_up(self) -> Iterator[None]:
+    def starting_up(self) -> Generator[None]:
         """Keep the pod from being ready during the block, and fail its liveness probe if the block hangs.
 
         The block prepares the one process in which all topologies will run.
@@ -212,13 +210,13 @@ class HealthFiles:
     def _is_renewing(self) -> bool:
         try:
             return time.time() <= int((self._root / "renewing").read_text(encoding="utf-8"))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return False
 
     def _read_record(self, name: str) -> Any:
         try:
             return json.loads((self._root / "events" / name).read_text(encoding="utf-8"))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return []
 
     def _write_record(self, name: str, content: Any) -> None:

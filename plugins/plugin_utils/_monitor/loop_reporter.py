@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns the progress of one topology's loop into health files and Events, and cancels the loop if it hangs."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

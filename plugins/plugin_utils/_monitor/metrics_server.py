@@ -6,8 +6,6 @@
 The server reads only the health files, in threads of its own, so no client can delay a loop.
 """
 
-from __future__ import annotations
-
 import io
 import socket
 import threading

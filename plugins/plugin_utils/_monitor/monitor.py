@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Monitors the loops of one process for a Kubernetes pod: their health files, their Events and the metrics server."""
 
-from __future__ import annotations
-
 import os
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
@@ -36,7 +34,7 @@ _SERVER = "the metrics server"
 @contextmanager
 def monitor_loops(
     requests: Mapping[str, CommandRequest], log: Callable[[str], None]
-) -> Iterator[Mapping[str, LoopReporter]]:
+) -> Generator[Mapping[str, LoopReporter]]:
     """Yield the observer for each loop, or no observers if the environment names no directory for health files.
 
     :param log: receives the monitor's own problems.

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Publishes what the loops do as Kubernetes Events of their pod, which ``kubectl describe pod`` shows."""
 
-from __future__ import annotations
-
 import json
 import threading
 import time
@@ -30,7 +28,7 @@ _MAX_MERGED = 5
 _MAX_REMEMBERED = 1000
 _NOT_FOUND = 404
 
-Send = Callable[[str, str, dict[str, Any]], None]
+type Send = Callable[[str, str, dict[str, Any]], None]
 """Sends a request for an Event, given its method, the Event's name and the body. It raises ``ClusterError``."""
 
 

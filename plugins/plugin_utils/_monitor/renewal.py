@@ -12,8 +12,6 @@
 Without the file ``handover``, the script waits until the old run has exited.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from contextlib import suppress

@@ -6,11 +6,9 @@
 Such a task can fail before its loop starts, or run the loop as an ordinary module, which reports only its events.
 """
 
-from __future__ import annotations
-
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager, suppress
 
 from ...module_utils._model.errors import add_topology_prefix
@@ -23,7 +21,7 @@ class TaskReporter:
         self._is_module = False
 
     @contextmanager
-    def running_module(self) -> Iterator[None]:
+    def running_module(self) -> Generator[None]:
         """Count the module as responsive until its duration is over, because its progress is not visible."""
         process, self._is_module = str(os.getpid()), True
         self._files.mark_alive(process, self._duration + hang_seconds())

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formats results for monitoring systems: one line and one exit code per topology, as text or JSON."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
@@ -103,7 +101,9 @@ def format_check_json(results: Sequence[TopologyResult], criteria: Criteria, tim
     content = {
         "time": time,
         "code": max(codes, default=OK),
-        "topologies": {result.topology: _topology_entry(result, code) for result, code in zip(ordered, codes)},
+        "topologies": {
+            result.topology: _topology_entry(result, code) for result, code in zip(ordered, codes, strict=False)
+        },
     }
     return f"{json.dumps(content, indent=2)}\n"
 

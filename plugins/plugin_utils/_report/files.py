@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Writes files atomically: a reader sees the old or the new file, never a part of one."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import stat
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -67,7 +65,7 @@ class ReportFile:
 
 
 @contextlib.contextmanager
-def _lock_directory(directory: Path) -> Iterator[None]:
+def _lock_directory(directory: Path) -> Generator[None]:
     """Keep two runs from dropping each other's topologies. A report is written even if the lock is not to be had."""
     with contextlib.ExitStack() as stack:
         with contextlib.suppress(OSError, StateError):

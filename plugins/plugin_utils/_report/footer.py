@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The lines below the table: the commands that override refusals, the state and the version."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

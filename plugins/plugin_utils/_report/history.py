@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The recent changes and failures at the end of ``status``. A deploy takes one line, so that it hides nothing."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
@@ -59,7 +57,7 @@ def _fold(history: Sequence[PastEvent]) -> Iterator[list[PastEvent]]:
 def _continues(last: PastEvent, event: PastEvent) -> bool:
     try:
         gap = datetime.fromisoformat(event["time"]) - datetime.fromisoformat(last["time"])
-    except (TypeError, ValueError):  # masking may have changed a time
+    except TypeError, ValueError:  # masking may have changed a time
         return False
     return last["event"] in _ROUTINE and event["event"] in _ROUTINE and gap <= _LONGEST_GAP
 

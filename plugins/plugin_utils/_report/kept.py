@@ -8,8 +8,6 @@ whose file this run was not given, or could not parse. A schedule on a host is n
 which is private, and with systemd exists only during a run.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple

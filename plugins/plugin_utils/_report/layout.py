@@ -6,8 +6,6 @@
 The layout depends only on the sizes of the islands (the groups of connected nodes).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -69,7 +67,7 @@ def lay_out_graph(sizes: Sequence[int], apart: int) -> GraphLayout:
     width = max([*widths, apart_width, 2 * _MIN_HULL_RADIUS]) + 2 * _MARGIN
     islands: list[NodeGroupShape] = []
     top = _MARGIN
-    for row, row_width in zip(rows, widths):
+    for row, row_width in zip(rows, widths, strict=True):
         islands += _lay_out_row(row, (width - row_width) / 2, top)
         top += 2 * max(_node_group_outline_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
     points = tuple(_grid_points(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))

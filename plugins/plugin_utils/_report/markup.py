@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Helpers that escape untrusted text and build SVG elements for the status page."""
 
-from __future__ import annotations
-
 import unicodedata
 
 from markupsafe import Markup, escape

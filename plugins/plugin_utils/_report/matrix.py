@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Draws a cluster's links as an adjacency matrix, for clusters that are too large for a graph."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby
 
@@ -24,7 +22,7 @@ _ROW_LABEL_HEIGHT, _COLUMN_LABEL_WIDTH = 11, 26
 _CELL_HEIGHTS = {BOTH: 0.88, ONE_END: 0.6, NONE: 0.34, UNKNOWN: 0.15}
 """The relative height of a cell by link state. Worse states are thinner, so they differ even without colour."""
 
-_CellRun = tuple[int, int, int, str]
+type _CellRun = tuple[int, int, int, str]
 
 
 def draw_matrix(result: TopologyResult) -> Markup | None:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Draws a small cluster's links as an SVG graph."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations
 
@@ -68,9 +66,11 @@ def can_draw_missing_links(result: TopologyResult) -> bool:
 
 def _node_positions(result: TopologyResult, plan: GraphLayout) -> dict[str, Point]:
     points = {
-        name: point for names, island in zip(result.islands, plan.islands) for name, point in zip(names, island.nodes)
+        name: point
+        for names, island in zip(result.islands, plan.islands, strict=False)
+        for name, point in zip(names, island.nodes, strict=False)
     }
-    return {**points, **dict(zip(result.unresponsive_nodes_without_links, plan.apart))}
+    return {**points, **dict(zip(result.unresponsive_nodes_without_links, plan.apart, strict=False))}
 
 
 def _draw_node_group_outlines(plan: GraphLayout) -> Markup:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formats results as Prometheus metrics. An unknown value gets no sample, because 0 would be misleading."""
 
-from __future__ import annotations
-
 import re
 from calendar import timegm
 from collections import defaultdict

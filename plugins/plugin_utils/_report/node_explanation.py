@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formats the report on a single node for the terminal. The data comes from the result key ``story``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from ...module_utils._io.text import make_printable, truncate

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The status page's style sheet. All text has a contrast ratio of at least 4.5, in light and dark mode."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 

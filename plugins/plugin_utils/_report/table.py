@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formats all topologies of a run as one terminal table, with their problems listed below it."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
@@ -55,8 +53,10 @@ def format_report_table(
             listed.add(result.topology)
     kinds = {result.keeps_table for result in ordered if result.has_queried_members}
     headings = [heading for heading in _HEADINGS if heading != "ISLANDS" or kinds != {True}]
-    rows = _align_columns(headings, [dict(zip(_HEADINGS, _topology_cells(result, would))) for result in ordered])
-    lines += map(TableLine, rows, (GOOD, *(topology_status(result).level for result in ordered)))
+    rows = _align_columns(
+        headings, [dict(zip(_HEADINGS, _topology_cells(result, would), strict=False)) for result in ordered]
+    )
+    lines += map(TableLine, rows, (GOOD, *(topology_status(result).level for result in ordered)), strict=False)
     for result in ordered:
         level = topology_status(result).level
         texts = detail_lines(result, would, with_quorum=result.topology not in listed)
@@ -82,7 +82,7 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
         if not width or max(map(len, texts)) + 2 <= width:
             break
     yield TableLine(make_printable(f"{result.topology}: {listed.data['system']} members"))
-    yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
+    yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)), strict=False)
     if listed.display.data_bar:
         yield TableLine(f"  {listed.display.data_bar.text}")
     quorum = describe_quorum(result, listed)
@@ -202,7 +202,9 @@ def _shown_reasons(result: TopologyResult) -> list[findings.Message]:
     """Return the first problems of the source or the cluster, and count the others. A refusal's cause stays whole."""
     causes = {row.detail for row in result.refusals_to_show}
     shown, omitted = [], 0
-    for number, (reason, one) in enumerate(zip(result.reasons_beside_failure, findings.reason_problems(result))):
+    for number, (reason, one) in enumerate(
+        zip(result.reasons_beside_failure, findings.reason_problems(result), strict=False)
+    ):
         if reason in causes:
             shown.append(one)
         elif number < _MAX_REASONS:
@@ -264,9 +266,11 @@ def _align_columns(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> l
         headings,
         *([row.get(heading, "" if heading == "NOTE" else _UNKNOWN) for heading in headings] for row in rows),
     ]
-    widths = [max(map(len, column)) for column in zip(*grid)]
+    widths = [max(map(len, column)) for column in zip(*grid, strict=True)]
     pads = [str.rjust if heading in _NUMERIC_COLUMNS else str.ljust for heading in headings]
-    return ["  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths)).rstrip() for row in grid]
+    return [
+        "  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)).rstrip() for row in grid
+    ]
 
 
 def wrap_text(text: str, width: int, first: str = "  ", indent: str = "    ") -> list[str]:

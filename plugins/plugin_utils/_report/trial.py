@@ -6,8 +6,6 @@
 AWX alters a job's output, so a trial there publishes the outcome as an artifact instead.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import pwd
@@ -139,5 +137,5 @@ def read_outcome(data: Any) -> TrialOutcome | None:
     """Return the published outcome, or None if the data is not a complete outcome."""
     try:
         return TrialOutcome(*(data[field] for field in TrialOutcome._fields))
-    except (LookupError, TypeError):
+    except LookupError, TypeError:
         return None

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Writes the status page and the metrics file on behalf of an action plugin."""
 
-from __future__ import annotations
-
 import math
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
@@ -108,7 +106,7 @@ def _parse_file_mode(mode: Any) -> int:
     """
     try:
         number = mode if isinstance(mode, int) else int(mode, 8)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         number = -1
     if isinstance(mode, bool) or not 0 <= number <= 0o7777:
         raise AnsibleActionFail(f"mode: {mode!r} is not an octal number such as '0644'")

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds out whether a user's tasks have reported a change during a maintenance."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Mapping
 from hashlib import sha256

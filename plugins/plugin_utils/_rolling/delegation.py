@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Refuses the tasks of a rolling restart that would restart or upgrade something on the controller by mistake."""
 
-from __future__ import annotations
-
 import os
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from importlib import import_module
 from pathlib import Path
@@ -104,7 +102,7 @@ class DelegationCheck:
                         self.found.append(FoundTask(subject, action, options, task))
 
     @contextmanager
-    def _below(self, keywords: Any) -> Iterator[None]:
+    def _below(self, keywords: Any) -> Generator[None]:
         before = self._is_delegated
         self._is_delegated = before or _is_placed(keywords)
         yield

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the tasks whose restart a rolling restart would not wait for, because it comes after the task has returned."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

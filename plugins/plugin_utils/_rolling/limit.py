@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keeps the playbook ``rolling`` from running one task file on several topologies by mistake."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plans the playbook ``rolling``: the members to work on, their inventory hosts and their order."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
@@ -18,7 +16,7 @@ from ...module_utils._model.reasons import Reason
 from ...module_utils._reconcile.machines import find_machines
 from .._topology.user_hosts import choose_fallback_host
 
-Result = Mapping[str, Any]
+type Result = Mapping[str, Any]
 
 
 class RollingPlanner:

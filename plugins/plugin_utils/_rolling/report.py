@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The progress of the playbook ``rolling``: its table, its AWX artifacts, and how to resume it."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate, zip_longest
@@ -15,7 +13,7 @@ from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Reason
 
-Result = Mapping[str, Any]
+type Result = Mapping[str, Any]
 _HEADINGS = ("MEMBER", "HOST", "RESTARTED", "VERSION", "WAIT TO STOP", "WAIT TO RETURN", "OUTCOME")
 _NOT_STARTED = "not started"
 _DONE = "done"
@@ -64,7 +62,7 @@ class RollingProgress:
 
     def describe_first_wait(self) -> str:
         """Return why the first member that a real run would wait for may not stop, or an empty string."""
-        for step, visit in zip(self._steps, self._visits if self._check_mode else ()):
+        for step, visit in zip(self._steps, self._visits if self._check_mode else (), strict=False):
             if details := [one["detail"] for one in visit["begin"].get("reasons", ())]:
                 return f"{step['name']} may not stop now: {'; '.join(details)}"
         return ""
@@ -100,9 +98,9 @@ class RollingProgress:
 
     def table(self) -> Iterator[str]:
         cells = [_format_row(row) for row in self.rows()]
-        widths = [max(map(len, column)) for column in zip(_HEADINGS, *cells)]
+        widths = [max(map(len, column)) for column in zip(_HEADINGS, *cells, strict=True)]
         for row in (_HEADINGS, *cells):
-            yield "  ".join(map(str.ljust, row, widths)).rstrip()
+            yield "  ".join(map(str.ljust, row, widths, strict=True)).rstrip()
 
     def resume_option(self) -> str:
         """Return the argument that makes a new run skip the members that are done. It is empty if there are none."""

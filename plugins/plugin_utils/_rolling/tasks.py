@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds and inspects the user's task file for the playbook ``rolling``."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping
@@ -82,7 +80,7 @@ class TaskFile:
         """
         try:
             return next(self._find_connections(self._tasks, Path(self.path).parent, "", 0), False)
-        except (AnsibleError, OSError, ValueError):
+        except AnsibleError, OSError, ValueError:
             return False
 
     def _find_connections(self, tasks: Any, directory: Path, delegate: str, depth: int) -> Iterator[bool]:

@@ -7,8 +7,6 @@ If one of Ansible's workers is killed, Ansible ends the play and all results are
 killed, for example when memory runs out, only the unfinished runs are lost.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -21,7 +19,7 @@ from typing import Any, cast
 
 from ...module_utils._io.signals import SIGNALS
 
-Send = Callable[[str, Mapping[str, Any]], None]
+type Send = Callable[[str, Mapping[str, Any]], None]
 """Sends a topology's key and result to the parent. Any thread may call it."""
 _fork = get_context("fork")
 

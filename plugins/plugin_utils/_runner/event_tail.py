@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the events file of a reconciliation loop, and prints each new event as a readable line."""
 
-from __future__ import annotations
-
 import io
 import json
 import os
 import threading
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -25,7 +23,7 @@ _POLL_SECONDS = 0.2
 _MAX_READ_BYTES = 1 << 20
 """The maximum number of bytes per read."""
 
-Observe = Callable[[bytes], None]
+type Observe = Callable[[bytes], None]
 
 
 class EventTailer:
@@ -116,7 +114,7 @@ def with_absolute_events_file(arguments: dict[str, Any], directory: str) -> dict
 
 
 @contextmanager
-def follow_event_files(paths: Iterable[str], observe: Observe | None = None) -> Iterator[None]:
+def follow_event_files(paths: Iterable[str], observe: Observe | None = None) -> Generator[None]:
     """Print the events that are appended to these files. The run itself reports a file that cannot be opened."""
     with ExitStack() as stack:
         for path in {Path(os.path.expandvars(one)).expanduser().absolute() for one in paths}:
@@ -142,6 +140,6 @@ def format_event(line: bytes) -> str | None:
         word = event_display_name(event["event"], event.get("operation"))
         what = f"{word} {event['node']}" if event["node"] else word
         text = f"{event['topology']} {clock} {what}: {event['reason']}"
-    except (ValueError, KeyError, TypeError, RecursionError):
+    except ValueError, KeyError, TypeError, RecursionError:
         return None
     return make_printable(text)

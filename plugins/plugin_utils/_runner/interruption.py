@@ -8,15 +8,13 @@ signals the runs to stop and raises the signal again when the playbook ends. A s
 handler, as does a signal that arrives while no run is active.
 """
 
-from __future__ import annotations
-
 import atexit
 import os
 import shutil
 import signal
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from functools import partial
 from multiprocessing import get_context
@@ -77,7 +75,7 @@ def is_interrupted() -> bool:
 
 
 @contextmanager
-def forward_interrupts_to_runner() -> Iterator[None]:
+def forward_interrupts_to_runner() -> Generator[None]:
     """Forward Ctrl-C and SIGTERM from an Ansible worker to its child process, which runs the topologies.
 
     If Ansible's main process has exited, the worker exits too: it would otherwise block forever while sending its
@@ -104,7 +102,7 @@ def forward_interrupts_to_runner() -> Iterator[None]:
 
 
 @contextmanager
-def stop_module_on_interrupt() -> Iterator[None]:
+def stop_module_on_interrupt() -> Generator[None]:
     """Stop the module that a worker is waiting for if the play is interrupted or Ansible has exited.
 
     Ansible workers run in their own sessions, so a looping module would otherwise keep running after the terminal
@@ -139,7 +137,7 @@ def stop_module_on_interrupt() -> Iterator[None]:
 
 
 @contextmanager
-def _track_active_run(poll: Callable[[], None]) -> Iterator[None]:
+def _track_active_run(poll: Callable[[], None]) -> Generator[None]:
     """Count a topology run as active inside the ``with`` block, and call the given function every second."""
     finished = threading.Event()
 

@@ -7,10 +7,8 @@ A scheduler such as systemd acts only when the whole playbook exits. Without thi
 down and unreported for hours.
 """
 
-from __future__ import annotations
-
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -53,7 +51,7 @@ class SupervisedLoop(NamedTuple):
 
 
 @contextmanager
-def supervise_loops(loops: Mapping[str, CommandRequest], restart_all: bool) -> Iterator[Mapping[str, SupervisedLoop]]:
+def supervise_loops(loops: Mapping[str, CommandRequest], restart_all: bool) -> Generator[Mapping[str, SupervisedLoop]]:
     """Monitor the loops during the block, and yield the supervised loops, keyed like ``loops``.
 
     :param restart_all: whether to supervise the loops outside a pod that has probes too.

@@ -6,8 +6,6 @@
 Each topology has its own thread and event loop, so a topology that hangs or fails does not delay the others.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import resource
@@ -15,7 +13,7 @@ import signal
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext, redirect_stderr, redirect_stdout, suppress
 from functools import partial
 from multiprocessing import parent_process
@@ -213,7 +211,7 @@ class _RunThreads:
 @contextmanager
 def _dispatch_events(
     dispatchers: Mapping[str, Dispatcher], loops: Mapping[str, SupervisedLoop], is_interrupted: Callable[[], bool]
-) -> Iterator[None]:
+) -> Generator[None]:
     """Deliver events during the block, and afterwards until the last are delivered or their time is over."""
     for key, one in dispatchers.items():
         one.start(loops[key].reporter if key in loops else None)

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adapts a project's ``ansible.cfg`` to a schedule, which has no terminal and runs on another machine."""
 
-from __future__ import annotations
-
 import configparser
 import io
 import os

@@ -7,13 +7,11 @@ Inventories, sources, programs and task files are named by options, so a missing
 as a certificate or a template, is found because one of those files, or a variable that they use, mentions it.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re
 import socket
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -257,7 +255,7 @@ class _Finder:
         config = AnsibleConfig(self._scan.read_text(self._config) if self._config else "")
         revision = read_revision([*self.cluster_files, *self._inventories]) if self._has_written_list else None
         return Project(
-            files=dict(zip(relative(sorted(files)), sorted(files))),
+            files=dict(zip(relative(sorted(files)), sorted(files), strict=True)),
             inventories=relative(inventories),
             cluster_files=relative(self.cluster_files),
             topologies=self._topologies,
@@ -283,7 +281,7 @@ def _variable_files(directory: str) -> Iterator[str]:
 
 
 @contextmanager
-def _errors_of(subject: str) -> Iterator[None]:
+def _errors_of(subject: str) -> Generator[None]:
     try:
         yield
     except PluginError as error:

@@ -6,8 +6,6 @@
 They cause only warnings: a project may keep the options of several schedules in one place.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
@@ -16,7 +14,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from .._inventory.source_options import PluginError
 from .._inventory.variables import ROLE_VARIABLES, describe_role_typo
 
-Resolve = Callable[[str], Any]
+type Resolve = Callable[[str], Any]
 
 _PREFIX = "schedule_"
 _BACKENDS = ("systemd", "cron", "kubernetes", "awx")

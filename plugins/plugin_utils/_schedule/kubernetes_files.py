@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Divides a project's files between a schedule's ConfigMap and its Secret, and maps their keys back to paths."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derives a schedule's RBAC rules, cron expression and checksum from its inventory files. It does no I/O."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import math
@@ -38,7 +36,7 @@ from .._inventory.raw_text import TagLoader, VaultEncrypted
 from .._inventory.source_options import PluginError
 from .plain_secrets import find_secret_argument, find_secret_url_line
 
-Roles = dict[str, list[dict[str, list[str]]]]
+type Roles = dict[str, list[dict[str, list[str]]]]
 
 _TEMPLATE = re.compile(r"\{\{|\{%")
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400

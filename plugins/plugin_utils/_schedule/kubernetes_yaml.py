@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Writes manifests as YAML that people can review, and that Kubernetes reads as Python does."""
 
-from __future__ import annotations
-
 import re
 import sys
 from typing import Any

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides what an installation does with a node list that another copy of the project has superseded."""
 
-from __future__ import annotations
-
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.results import SupersededResult
 

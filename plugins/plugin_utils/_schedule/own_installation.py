@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the installation with which the user runs the role, for a schedule on a host that has no system-wide one."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import re

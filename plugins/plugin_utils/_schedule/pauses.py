@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keeps a schedule from ignoring a pause: one that is in force now, and later ones on this controller."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

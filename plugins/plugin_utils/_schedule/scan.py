@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Collects a project's files, and follows their strings to the other files, variables and roles that a run uses."""
 
-from __future__ import annotations
-
 import glob
 import os
 import re

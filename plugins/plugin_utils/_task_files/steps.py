@@ -10,8 +10,6 @@ algorithm exists only once, in ``_reconcile/round.py``. Reads and writes of the 
 replayed too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
@@ -37,7 +35,7 @@ END, FAIL = "end", "fail"
 MAX_STEPS = 200
 """Each step is an include nested in the previous one, and Ansible fails at a depth of about 240 includes."""
 
-Log = Sequence[Mapping[str, Any]]
+type Log = Sequence[Mapping[str, Any]]
 
 
 def next_step(

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the hosts of a play that run the current task in step, so that none goes on before all have finished it."""
 
-from __future__ import annotations
-
 import fcntl
 import json
 from collections.abc import Callable, Iterator, Mapping

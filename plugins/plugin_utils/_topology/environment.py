@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides which part of the keyword ``environment`` applies to a topology's work on the controller."""
 
-from __future__ import annotations
-
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from pathlib import Path
@@ -75,7 +73,7 @@ def refuse_other_cluster(topology: str, unused: Mapping[str, str], options: Mapp
 
 
 @contextmanager
-def using_environment(values: Mapping[str, str]) -> Iterator[None]:
+def using_environment(values: Mapping[str, str]) -> Generator[None]:
     """Set environment variables of this process during the block."""
     before = {name: os.environ[name] for name in values.keys() & os.environ.keys()}
     os.environ.update(values)

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compares the variables of a hook between runs, and explains a variable that a run lacks."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides whether a topology runs in a process of the controller, or as an ordinary module."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Merges ``policy`` and ``driver_config`` by key from every place that sets them. Ansible would keep only one place."""
 
-from __future__ import annotations
-
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -20,12 +18,12 @@ from ...module_utils._private_api import observe_variable_layers, task_and_paren
 from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES
 from .._inventory.variables import TOPOLOGY
 
-Layers = Sequence[Mapping[str, Any]]
+type Layers = Sequence[Mapping[str, Any]]
 """The dictionaries of variables that set a ``topology_`` variable, from the lowest precedence to the highest."""
 
 
 @contextmanager
-def recording_layers(task: Any) -> Iterator[list[Mapping[str, Any]]]:
+def recording_layers(task: Any) -> Generator[list[Mapping[str, Any]]]:
     """Yield a list that gets the layers of the variables which Ansible collects for a task during the block."""
     layers: list[Mapping[str, Any]] = []
 

@@ -6,8 +6,6 @@
 The module refuses an option without an effect. A group's ``drain: true`` is meant for the topologies that can drain.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -36,5 +34,5 @@ def _find_unused(options: Mapping[str, Any]) -> list[Unused]:
         if options.get("list_nodes_tasks"):
             return list(find_unused_in_policy(options.get("policy") or {}, "task files", DriverOptions()))
         return list(find_unused_for_driver(options))
-    except (AttributeError, TypeError):  # an option has the wrong type, which validation reports
+    except AttributeError, TypeError:  # an option has the wrong type, which validation reports
         return []

@@ -6,8 +6,6 @@
 That play gets no cluster file, so the cost of reading the file counts too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path

@@ -7,13 +7,11 @@ The baseline does what Phoenix's dns_cluster does: each node resolves the name a
 The benchmark runs in a network namespace of its own, in which a firewall drops the packets to the dead addresses.
 """
 
-from __future__ import annotations
-
 import random
 import statistics
 import subprocess
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -70,7 +68,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         yield Finding(f"Mesh a new node from DNS{label}", _MEMBERS, seconds, at_most=1.0)
         slowest = {name: [statistics.quantiles(one, n=20, method="inclusive")[-1]] for name, one in seconds.items()}
         yield Finding(f"Mesh a new node from DNS{label}: p95", _MEMBERS, slowest, at_most=2.5)
-    fresh, known = map(list, zip(*(_join_beside_silent_member() for _try in range(1 if quick else 5))))
+    fresh, known = map(list, zip(*(_join_beside_silent_member() for _try in range(1 if quick else 5)), strict=True))
     yield Finding("Link a new node, member known to be silent", _MEMBERS, {_LOOP: known}, at_most=3.0)
     yield Finding("Link a new node, member just fallen silent", _MEMBERS, {_LOOP: fresh}, at_most=8.0)
     if not quick:
@@ -92,7 +90,7 @@ def _compare_joins(dead: Sequence[str], tries: int, sources: int) -> dict[str, l
         for node in theirs[:-1]:
             node.eval(resolve)
         queries = [f"part-{number}.example.test" for number in range(1, sources)]
-        for query, node in zip(queries, ours):
+        for query, node in zip(queries, ours, strict=False):
             server.set_addresses(query, [node.address])
         first, *others = (dns_topology(query, server.spec, ours[0].port) for query in (*queries, _OURS))
         extra = [{"strategy": "dns", "config": one["config"]} for one in others]
@@ -103,7 +101,7 @@ def _compare_joins(dead: Sequence[str], tries: int, sources: int) -> dict[str, l
                 (_time_join(server, _OURS, ours, dead), _time_join(server, _THEIRS, theirs, dead, resolve))
                 for _try in range(tries)
             ]
-    return dict(zip((_LOOP, _BASELINE), map(list, zip(*pairs))))
+    return dict(zip((_LOOP, _BASELINE), map(list, zip(*pairs, strict=True)), strict=True))
 
 
 def _join_beside_silent_member() -> list[float]:
@@ -189,7 +187,7 @@ def dns_topology(query: str, server: str, port: int | None) -> dict[str, Any]:
 
 
 @contextmanager
-def looping(topologies: dict[str, Any]) -> Iterator[Run]:
+def looping(topologies: dict[str, Any]) -> Generator[Run]:
     with TemporaryDirectory() as directory:
         file = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
         inventory = Commands(Path(directory)).write("app.cluster.yml", file)
@@ -200,7 +198,7 @@ def looping(topologies: dict[str, Any]) -> Iterator[Run]:
 
 
 @contextmanager
-def _cache_of(server: Nameserver) -> Iterator[str]:
+def _cache_of(server: Nameserver) -> Generator[str]:
     """Run Unbound in front of the server, and yield its address and port."""
     (host,) = loopback_addresses(1)
     port = free_port(host)

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Times reading and replacing etcd members, compared with bare requests and with etcdctl."""
 
-from __future__ import annotations
-
 import http.client
 import subprocess
 import time

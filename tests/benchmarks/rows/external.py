@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks reading a replica set through the driver ``external`` against running its programs alone."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks ``converge`` and ``rolling`` on healthy topologies against a trivial play on as many hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -15,7 +13,7 @@ from tests.benchmarks.commands import Commands, static
 from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.erlang.beam import beams, join
 
-Command = tuple[str | Path, ...]
+type Command = tuple[str | Path, ...]
 
 _CONVERGE = "selfheal.cluster.converge"
 _DEBUG = "one debug task per topology"

@@ -6,14 +6,12 @@
 The process writes its health files and serves metrics, as in a pod. The readiness probe and a scrape run meanwhile.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import threading
 import time
 import urllib.request
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
@@ -72,7 +70,7 @@ def findings(quick: bool) -> Iterator[Finding]:
 
 
 @contextmanager
-def _probed_and_scraped(environment: dict[str, str], count: int) -> Iterator[None]:
+def _probed_and_scraped(environment: dict[str, str], count: int) -> Generator[None]:
     """Wait until the loop is ready, and then keep checking its readiness and its metrics."""
     stopped = threading.Event()
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks how the CPU time of ``status`` scales with the number of topologies that have a member to prune."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -33,5 +31,5 @@ def findings(quick: bool) -> Iterator[Finding]:
             return cpu_time_of_children() - before
 
         pairs = [(seconds(count), seconds(count // 10)) for _run in range(1 if quick else 3)]
-    ours, tenth = zip(*pairs)
+    ours, tenth = zip(*pairs, strict=True)
     yield Finding("Read a fleet with prunes: CPU time", count, {"all": ours, _TENTH: tenth}, goals={_TENTH: 11.7})

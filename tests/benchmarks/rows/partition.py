@@ -7,8 +7,6 @@ The meshes share one loop, and their partitions end at different moments of its 
 network namespace of its own, in which a firewall drops the packets between the two halves of each mesh.
 """
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections.abc import Iterator, Sequence

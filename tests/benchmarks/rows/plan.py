@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks the planner alone, on generated views of clusters that are too large for one machine."""
 
-from __future__ import annotations
-
 import gc
 import subprocess
 import sys
@@ -84,7 +82,7 @@ def findings(quick: bool) -> Iterator[Finding]:
     for case in CASES:
         for count in [100] if quick else [500, 1000, 5000]:
             runs = [_in_a_process(case, count) for _run in range(1 if quick else 3)]
-            seconds, views, planning = (list(column) for column in zip(*runs))
+            seconds, views, planning = (list(column) for column in zip(*runs, strict=True))
             yield Finding(f"Plan: {case}", count, {"planner": seconds}, at_most=_SECONDS.get(count))
             yield Finding(f"Plan: {case}: memory", count, {"planner": planning, "the views": views}, unit="MB")
 

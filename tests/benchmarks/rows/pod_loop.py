@@ -7,8 +7,6 @@ The API server is real, and stores the state and the Events. Each topology has a
 real Erlang nodes, and the others are simulated. The metrics are scraped; the probes' own CPU time is not counted.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks pod discovery in one namespace against a raw GET with json.loads, and against k8s_info."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -51,7 +49,7 @@ def peak_of(way: str, auth: Mapping[str, Any], lookup: str) -> float:
 
 
 @contextmanager
-def _cluster(count: int, server: Api) -> Iterator[tuple[str, Mapping[str, Any]]]:
+def _cluster(count: int, server: Api) -> Generator[tuple[str, Mapping[str, Any]]]:
     """Yield the namespace and connection options for ``count`` pods: in TEST_KUBECONFIG's cluster, or the stub."""
     if "TEST_KUBECONFIG" not in os.environ:
         yield NAMESPACE, server.auth

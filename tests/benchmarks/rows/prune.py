@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks pruning one live member, and counts the links that the other members lose."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Redis Cluster: draining a primary beside the server's own tools, and reading 30 nodes beside the bare commands."""
 
-from __future__ import annotations
-
 import json
 import multiprocessing
 import re

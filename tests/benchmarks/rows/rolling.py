@@ -7,8 +7,6 @@ The baseline is a play with ``serial: 1`` and a wait for the port. The gate's co
 in both calls of ``maintenance``.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

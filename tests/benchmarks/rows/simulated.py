@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks reading and planning a large cluster of simulated members, end to end."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys

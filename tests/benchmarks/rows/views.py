@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks reading the views of real members against the minimum: an epmd lookup and a TCP connect each."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import subprocess
-from collections.abc import Callable, Coroutine, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Generator, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from functools import partial
@@ -49,7 +47,7 @@ halt().
 
 
 @contextmanager
-def members(count: int) -> Iterator[tuple[list[Beam], int, Path]]:
+def members(count: int) -> Generator[tuple[list[Beam], int, Path]]:
     """Start a mesh whose nodes share one epmd. Yield the nodes, the epmd port, and a home with their cookie."""
     with ExitStack() as stack:
         epmd_port = stack.enter_context(epmd())

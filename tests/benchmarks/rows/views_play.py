@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks reading all views with one ``membership_info`` task against one ``erl_call`` task per member."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -10,8 +10,6 @@ with run(ansible, {"strategy": "static", …}) as running:
     running.result["msg"]
 """
 
-from __future__ import annotations
-
 import json
 import os
 import select
@@ -19,7 +17,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO, Any, cast
@@ -104,7 +102,7 @@ class Run:
 
 
 @contextmanager
-def run(ansible: Ansible, options: dict[str, Any], packed: bool = False) -> Iterator[Run]:
+def run(ansible: Ansible, options: dict[str, Any], packed: bool = False) -> Generator[Run]:
     task = {MEMBERSHIP: options, **(AS_MODULE if packed else {})}
     playbook = ansible.home / "playbook.yml"
     playbook.write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
@@ -113,7 +111,7 @@ def run(ansible: Ansible, options: dict[str, Any], packed: bool = False) -> Iter
 
 
 @contextmanager
-def run_playbook(ansible: Ansible, *arguments: str, packed: bool = False) -> Iterator[Run]:
+def run_playbook(ansible: Ansible, *arguments: str, packed: bool = False) -> Generator[Run]:
     running = Run(ansible, *arguments, packed=packed)
     try:
         yield running
@@ -147,7 +145,7 @@ def stat_of(pid: int) -> list[str]:
     """Return the fields of ``/proc/PID/stat`` from the state onwards, or an empty list if the process is gone."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return []
 
 
@@ -164,5 +162,5 @@ def is_alive(pid: int) -> bool:
 def _command_of(pid: int) -> bytes:
     try:
         return Path(f"/proc/{pid}/cmdline").read_bytes()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return b""

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Locates the third-party collections that ``make setup`` downloads."""
 
-from __future__ import annotations
-
 from tests.harness.paths import ROOT
 
 PARTS = ROOT / ".venv" / "bundle"

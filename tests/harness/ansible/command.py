@@ -10,8 +10,6 @@ run = ansible.playbook("selfheal.cluster.converge", "-i", str(file))
 run.of("chat", "selfheal.cluster.membership")["converged"]
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -8,8 +8,6 @@ imports nothing that reads Ansible's configuration, so each command sees its own
 ``cmdline`` and ``environ`` in /proc are the server's.
 """
 
-from __future__ import annotations
-
 import atexit
 import functools
 import gc

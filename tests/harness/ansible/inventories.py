@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Helpers that write inventory files and read them back through Ansible."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs Ansible commands in a pseudo-terminal."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pty

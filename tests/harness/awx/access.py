@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a user who is not a system administrator may see and do in AWX 24.6.1 (awx/main/access.py)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

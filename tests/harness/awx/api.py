@@ -27,15 +27,13 @@ from pending to running to successful or failed (``tests.harness.awx.updates``).
 ``tests.harness.awx.jobs`` runs them.
 """
 
-from __future__ import annotations
-
 import base64
 import copy
 import json
 import re
 import threading
 import urllib.parse
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
@@ -464,6 +462,6 @@ def _list(
 
 
 @contextmanager
-def awx() -> Iterator[Awx]:
+def awx() -> Generator[Awx]:
     with running(Awx()) as controller:
         yield controller

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Creates the guide's list of AWX objects exactly as it is written."""
 
-from __future__ import annotations
-
 import json
 import re
 import urllib.request

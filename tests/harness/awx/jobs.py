@@ -16,8 +16,6 @@ A job's directory has the layout of AWX 24.6.1 (awx/main/tasks/jobs.py). In AWX 
 there is no container. The collection is where AWX would install the project's collections/requirements.yml.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

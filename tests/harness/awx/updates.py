@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Simulates AWX's project and inventory updates, which run one at a time."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -10,15 +10,12 @@
 A fault is a function ``(query, transport) -> bytes, a message, or None`` (send no response).
 """
 
-from __future__ import annotations
-
 import random
 import socket
 import struct
 import threading
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
-from typing import Union
 
 import dns.edns
 import dns.flags
@@ -29,8 +26,8 @@ import dns.rrset
 
 from tests.harness.loopback import free_port
 
-Fault = Callable[[dns.message.Message, str], Union[bytes, dns.message.Message, None]]
-Answering = Callable[[dns.message.Message, str], dns.message.Message]
+type Fault = Callable[[dns.message.Message, str], bytes | dns.message.Message | None]
+type Answering = Callable[[dns.message.Message, str], dns.message.Message]
 """A fault that always returns a complete DNS message."""
 
 
@@ -109,7 +106,7 @@ class FaultyNameserver:
 
 
 @contextmanager
-def faulty_nameserver(fault: Fault, *, address: str | None = None, tcp: bool = True) -> Iterator[FaultyNameserver]:
+def faulty_nameserver(fault: Fault, *, address: str | None = None, tcp: bool = True) -> Generator[FaultyNameserver]:
     address = address or f"127.{random.randint(16, 250)}.{random.randint(0, 255)}.54"
     server = FaultyNameserver(fault, address, tcp)
     try:

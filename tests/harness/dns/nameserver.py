@@ -15,15 +15,13 @@ The server answers REFUSED for names outside its zones (by default only "test").
 returns (RFC 2136 over TCP).
 """
 
-from __future__ import annotations
-
 import ipaddress
 import os
 import random
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -191,7 +189,7 @@ class Nameserver:
         query = dns.message.make_query(self._zones[0], "SOA")
         try:
             answer = dns.query.tcp(query, self.address, timeout=1, port=self.port)
-        except (OSError, EOFError, dns.exception.DNSException):
+        except OSError, EOFError, dns.exception.DNSException:
             return False
         return bool(answer.answer)
 
@@ -203,7 +201,7 @@ def nameserver(
     address: str | None = None,
     port: int | None = None,
     zones: Sequence[str] = ("test",),
-) -> Iterator[Nameserver]:
+) -> Generator[Nameserver]:
     """Run a nameserver for the duration of the context.
 
     :param records: the initial addresses by name.

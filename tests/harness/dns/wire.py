@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Feeds raw bytes to the resolver as a nameserver's datagram."""
 
-from __future__ import annotations
-
 import socket
 
 import dns.message

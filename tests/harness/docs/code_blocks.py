@@ -7,8 +7,6 @@ guide("policy")                    # the blocks of docs/docsite/rst/policy.rst
 files(guide("role"))               # the blocks that start with a file name, by that name
 """
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections import UserDict

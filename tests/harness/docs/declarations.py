@@ -10,8 +10,6 @@
 A test that passes without reading what it declares fails. Reads at import time do not count.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Generator
@@ -60,7 +58,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
     yield
     if item.get_closest_marker("isolated") and not is_isolated():
         return  # another pytest process has run the test, and this check

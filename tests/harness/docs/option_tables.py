@@ -9,8 +9,6 @@ cannot be derived in this way. A driver in _SIMILAR lists only its differences f
 A strategy or driver in _NAMES_ONLY gets a list of its options' names instead of a table.
 """
 
-from __future__ import annotations
-
 import re
 import textwrap
 from functools import cache
@@ -82,7 +80,7 @@ def _table(name: str) -> str:
     rows = [("Option", "Default", "Description"), *((key, *cells) for key, cells in own.items())]
     lines = [intro, "", ".. list-table::", "   :header-rows: 1", ""]
     for row in rows:
-        for bullet, cell in zip(("   * - ", "     - ", "     - "), row):
+        for bullet, cell in zip(("   * - ", "     - ", "     - "), row, strict=False):
             lines += textwrap.wrap(cell, 120, initial_indent=bullet, subsequent_indent=" " * 7, break_on_hyphens=False)
     return "\n".join(lines) + "\n"
 

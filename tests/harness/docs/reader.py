@@ -7,8 +7,6 @@ The page's addresses and its SSH user are replaced. The installation in /opt/ans
 there is no package index here.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Callable, Iterable

@@ -9,9 +9,7 @@ recipe.converges(nodes[:3])
 recipe.fails("expected error text")
 """
 
-from __future__ import annotations
-
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -58,7 +56,7 @@ class Recipe:
         return self._ansible.playbook(*(playbook or (_CONVERGE,)), *self._inventory, **self._environment)
 
     @contextmanager
-    def loop(self, *arguments: str) -> Iterator[background.Run]:
+    def loop(self, *arguments: str) -> Generator[background.Run]:
         """Run the converge playbook in the background, with these arguments."""
         ansible = Ansible(self._ansible.home, **self._environment)
         with background.run_playbook(ansible, _CONVERGE, *self._inventory, *arguments) as running:

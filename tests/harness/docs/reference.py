@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the documentation of the plugins."""
 
-from __future__ import annotations
-
 import ast
 import re
 import textwrap

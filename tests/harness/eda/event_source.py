@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the event source without ansible-rulebook, with a queue of size one like ansible-rulebook's."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -8,8 +8,6 @@ with rulebook(ansible, "selfheal.cluster.heal", inventory, heal_pause=1) as runn
     running.results("chat", "selfheal.cluster.membership")       # of all its playbooks so far
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -17,7 +15,7 @@ import subprocess
 import threading
 import time
 import uuid
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -150,7 +148,7 @@ class Rulebook:
 @contextmanager
 def rulebook(
     ansible: Ansible, name: str, inventory: Path | None, environment: dict[str, str] | None = None, **variables: Any
-) -> Iterator[Rulebook]:
+) -> Generator[Rulebook]:
     running = Rulebook(ansible, name, inventory, variables, **(environment or {}))
     try:
         yield running

@@ -12,8 +12,6 @@
 A node halts when its standard input closes, so it cannot outlive the test process.
 """
 
-from __future__ import annotations
-
 import os
 import selectors
 import shutil
@@ -22,11 +20,11 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import cache, partial
 from pathlib import Path
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from tests.harness.loopback import free_port, is_listening, loopback_addresses
 from tests.harness.paths import ROOT
@@ -241,7 +239,7 @@ def beams(
     port: int | None = None,
     tls: Callable[[str], Path] | None = None,
     **options: Any,
-) -> Iterator[list[Beam]]:
+) -> Generator[list[Beam]]:
     """Start ``count`` unconnected nodes, each on its own loopback address, on one fixed port and without epmd.
 
     :param tls: a function that returns the ``ssl_dist_optfile`` for a node's address.
@@ -261,14 +259,14 @@ def beams(
 
 
 @contextmanager
-def beam(name: str, address: str, *, port: int | None, cookie: str = COOKIE, **options: Any) -> Iterator[Beam]:
+def beam(name: str, address: str, *, port: int | None, cookie: str = COOKIE, **options: Any) -> Generator[Beam]:
     """Start one node. ``options`` are passed to :class:`Beam`."""
     with running(lambda home: [Beam(name, address, home, port=port, **options)], cookie) as (node,):
         yield node
 
 
 @contextmanager
-def running(start: Callable[[Path], Iterable[Beam]], cookie: str = COOKIE) -> Iterator[list[Beam]]:
+def running(start: Callable[[Path], Iterable[Beam]], cookie: str = COOKIE) -> Generator[list[Beam]]:
     """Call ``start`` with a home directory that holds the cookie, and yield its nodes once all are ready."""
     with ExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="beam-", ignore_cleanup_errors=True)))
@@ -291,7 +289,7 @@ def freeze_before_killing(nodes: Iterable[Beam]) -> None:
 
 
 @contextmanager
-def epmd(address: str = "127.0.0.1") -> Iterator[int]:
+def epmd(address: str = "127.0.0.1") -> Generator[int]:
     """Start epmd on a free port, and yield the port."""
     port = free_port("127.0.0.1")  # epmd always binds this address too
     with killing(subprocess.Popen(["epmd", "-address", address, "-port", str(port)], stdout=subprocess.DEVNULL)):
@@ -370,11 +368,8 @@ class Startable(Protocol):
     def kill(self) -> None: ...
 
 
-F = TypeVar("F", bound=Startable)
-
-
 @contextmanager
-def start_nodes(kind: str, count: int, start: Callable[[str, int, Path], F]) -> Iterator[list[F]]:
+def start_nodes[F: Startable](kind: str, count: int, start: Callable[[str, int, Path], F]) -> Generator[list[F]]:
     """Start ``count`` nodes, each on its own address and all on one port, and yield them once they are ready.
 
     :param start: starts one node, given its address, the port, and a home directory with the cookie.

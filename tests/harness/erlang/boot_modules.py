@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Speeds up the boot of a large Erlang application: loading its modules in one batch saves a third of the CPU time."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import shutil

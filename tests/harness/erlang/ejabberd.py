@@ -13,11 +13,9 @@
 ejabberd is started with ``erl``, as Debian's ejabberdctl does, and has no client listeners.
 """
 
-from __future__ import annotations
-
 import shutil
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from itertools import combinations
 from pathlib import Path
@@ -121,7 +119,7 @@ class Ejabberd:
 
 
 @contextmanager
-def ejabberds(count: int) -> Iterator[list[Ejabberd]]:
+def ejabberds(count: int) -> Generator[list[Ejabberd]]:
     """Start ``count`` empty, unclustered nodes on one distribution port, without epmd."""
     with start_nodes("ejabberd", count, Ejabberd) as nodes:
         yield nodes

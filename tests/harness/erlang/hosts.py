@@ -14,14 +14,12 @@ hold the namespaces open exit with the test process, so nothing is left behind. 
 user namespaces.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -186,14 +184,14 @@ class Network:
 
 
 @contextmanager
-def network(*sizes: int, family: int = 4) -> Iterator[Network]:
+def network(*sizes: int, family: int = 4) -> Generator[Network]:
     """Create a network with one site of each given size, using IPv4 or IPv6."""
     with ExitStack() as stack:
         yield Network(stack, sizes, family)
 
 
 @contextmanager
-def hosts(net: Network, *arguments: str, interface: str | None = None) -> Iterator[list[Beam]]:
+def hosts(net: Network, *arguments: str, interface: str | None = None) -> Generator[list[Beam]]:
     """Start an epmd and an unconnected node on each host. ``arguments`` are passed to ``erl``."""
     with ExitStack() as stack:
         for host in net.hosts:

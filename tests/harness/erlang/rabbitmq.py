@@ -12,8 +12,6 @@ A node is started with ``erl`` and RabbitMQ's boot module, as Debian's rabbitmq-
 listens on the AMQP port (see the module ``amqp``) and on one fixed distribution port, without epmd.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import json
@@ -22,7 +20,7 @@ import re
 import shlex
 import shutil
 import subprocess
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import cache
@@ -193,7 +191,7 @@ class Rabbit(Beam):
         self.eval("holder ! go")
 
     @contextmanager
-    def slow_streams(self) -> Iterator[None]:
+    def slow_streams(self) -> Generator[None]:
         """Delay each start and stop of a stream replica on this node, as a busy machine does."""
         delay = "fun(_, {in, {_, _, {_Request, _Child}}}, _) -> timer:sleep(400); (_, _, _) -> ok end"
         assert self.eval(f"sys:install(osiris_server_sup, {{slow, {delay}, ok}})") == "ok"
@@ -203,7 +201,7 @@ class Rabbit(Beam):
             self.eval("sys:remove(osiris_server_sup, slow)")
 
     @contextmanager
-    def broken_stream(self) -> Iterator[None]:
+    def broken_stream(self) -> Generator[None]:
         """Stop this node's only stream replica, and keep it from starting by a file in place of its directory."""
         child = "[{Id, Pid, _, _}] = supervisor:which_children(osiris_server_sup)"
         path = "Path = filename:join(application:get_env(osiris, data_dir, none), Id)"
@@ -229,7 +227,7 @@ class Rabbit(Beam):
         assert done == "ok", done
 
     @contextmanager
-    def setting(self, key: str, value: str) -> Iterator[None]:
+    def setting(self, key: str, value: str) -> Generator[None]:
         """Give a key of the application ``rabbit`` another value, which is an Erlang term."""
         self.eval(f"persistent_term:put({{saved, {key}}}, application:get_env(rabbit, {key}, []))")
         self.eval(f"application:set_env(rabbit, {key}, {value})")
@@ -239,7 +237,7 @@ class Rabbit(Beam):
             self.eval(f"application:set_env(rabbit, {key}, persistent_term:get({{saved, {key}}}))")
 
     @contextmanager
-    def memory_alarm(self, is_waited_for: bool = False) -> Iterator[None]:
+    def memory_alarm(self, is_waited_for: bool = False) -> Generator[None]:
         """Raise an alarm. By default, runs in this process save the time that they would wait for its end."""
         self.eval("vm_memory_monitor:set_vm_memory_high_watermark({absolute, 1})")
         try:
@@ -251,7 +249,7 @@ class Rabbit(Beam):
         wait_until(lambda: self.eval("rabbit_alarm:get_alarms()") == "[]", 60, "the alarm to clear")
 
     @contextmanager
-    def free_disk_space(self, size: int) -> Iterator[None]:
+    def free_disk_space(self, size: int) -> Generator[None]:
         """Pause the disk monitor at so many bytes above its limit. Other tests change the real free space."""
         self.eval("sys:suspend(rabbit_disk_monitor)")
         shrink = f"ets:insert(rabbit_disk_monitor, {{disk_free, rabbit_disk_monitor:get_disk_free_limit() + {size}}})"
@@ -341,7 +339,7 @@ class Rabbit(Beam):
         return self.eval(f"begin {found}, is_pid(whereis(element(1, amqqueue:get_pid(Q)))) end") == "true"
 
     @contextmanager
-    def missing_election(self, queue: str, leader: Rabbit) -> Iterator[None]:
+    def missing_election(self, queue: str, leader: Rabbit) -> Generator[None]:
         """Keep this node's replica of a quorum queue from calling an election for a leader that dies in the block.
 
         Ra cancels the election if its failure detector's last report, which can come late, is that the node is up.
@@ -435,7 +433,7 @@ class Rabbit(Beam):
         wait_until(lambda: self.eval(f"catch {function}('{node.name}', false)") == "ok", 60, f"{node.name} to leave")
 
     @contextmanager
-    def deaf(self) -> Iterator[None]:
+    def deaf(self) -> Generator[None]:
         """Stop reading from the other members and keep the connections open, as if their packets were dropped."""
         sockets = "[Port || {Node, Port} <- erlang:system_info(dist_ctrl), lists:member(Node, nodes())]"
         self.eval(f"[ok = inet:setopts(Port, [{{active, false}}]) || Port <- {sockets}]")
@@ -445,7 +443,7 @@ class Rabbit(Beam):
             self.eval(f"[inet:setopts(Port, [{{active, true}}]) || Port <- {sockets}]")
 
     @contextmanager
-    def isolated(self) -> Iterator[None]:
+    def isolated(self) -> Generator[None]:
         """Disconnect from the other members, and reject them by a wrong cookie."""
         peers = "[" + ", ".join(f"'{name}'" for name in self.members() - {self.name}) + "]"
         self.eval(f"[erlang:set_cookie(N, wrong) || N <- {peers}], [erlang:disconnect_node(N) || N <- {peers}]")
@@ -480,18 +478,18 @@ class Rabbit(Beam):
 
 
 @contextmanager
-def rabbits(count: int) -> Iterator[list[Rabbit]]:
+def rabbits(count: int) -> Generator[list[Rabbit]]:
     """Start ``count`` unclustered nodes on one distribution port, and wait until RabbitMQ runs on all."""
     with start_nodes("rabbitmq", count, lambda address, port, home: Rabbit(address, home, port)) as nodes:
         yield nodes
 
 
-Rabbits = Callable[[int], AbstractContextManager[list[Rabbit]]]
+type Rabbits = Callable[[int], AbstractContextManager[list[Rabbit]]]
 """A function with the signature of :func:`rabbits`."""
 
 
 @contextmanager
-def rabbits_again(tls: Callable[[str], Path] | None = None) -> Iterator[Rabbits]:
+def rabbits_again(tls: Callable[[str], Path] | None = None) -> Generator[Rabbits]:
     """Yield a :func:`rabbits` that reuses nodes between tests. A reset is much cheaper than a boot.
 
     :param tls: a function that returns the ``ssl_dist_optfile`` for a node's address.
@@ -514,7 +512,7 @@ def rabbits_again(tls: Callable[[str], Path] | None = None) -> Iterator[Rabbits]
             return nodes[address]
 
         @contextmanager
-        def take(count: int) -> Iterator[list[Rabbit]]:
+        def take(count: int) -> Generator[list[Rabbit]]:
             try:
                 yield list(threads.map(ready, addresses[:count]))
             finally:

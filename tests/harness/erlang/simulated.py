@@ -7,8 +7,6 @@ The members perform the distribution handshake and answer only the erlang driver
 them: each address in 127.0.0.0/8 is a member named ``app@ADDRESS``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import os
@@ -16,7 +14,7 @@ import socket
 import struct
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from typing import Any
 
@@ -50,7 +48,7 @@ def address(number: int) -> str:
 
 
 @contextmanager
-def simulated() -> Iterator[int]:
+def simulated() -> Generator[int]:
     """Start the simulation, and yield the port on which all members listen."""
     process = subprocess.Popen(
         [sys.executable, "-m", __name__],

@@ -6,8 +6,6 @@
 with beams(3, tls=NodeTls(CertificateAuthority(tmp_path))) as nodes: ...
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster simulated with files, which the exec driver manages with ls, touch and rm."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from pathlib import Path

@@ -12,12 +12,10 @@ The other agents report a killed agent as failed after 6 or 7 seconds. Serf's ``
 faster, but it gossips to so few peers that some learn of a change only half a minute later.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import ExitStack, contextmanager
 from typing import Any
 
@@ -76,7 +74,7 @@ class Agent:
 
 
 @contextmanager
-def agents(count: int) -> Iterator[list[Agent]]:
+def agents(count: int) -> Generator[list[Agent]]:
     """Start ``count`` unconnected agents named web1, web2 and so on."""
     with ExitStack() as stack:
         nodes = []

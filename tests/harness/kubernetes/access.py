@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Accesses an API server by list, watch or port-forward, and returns any error message."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os
@@ -98,7 +96,7 @@ def by_port_forward(**config: Any) -> str:
     return ""
 
 
-AccessMethod = Callable[..., str]
+type AccessMethod = Callable[..., str]
 ACCESS_METHODS: tuple[AccessMethod, ...] = (by_list, by_watch, by_port_forward)
 
 

@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Creates, changes and deletes Kubernetes objects for tests, on the double or on a real cluster."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import uuid
-from typing import Any, Iterable, Iterator, Mapping
+from collections.abc import Generator, Iterable, Mapping
+from typing import Any
 
 from kubernetes.client import ApiClient
 
@@ -102,7 +101,7 @@ class KubeApi:
         self.write("POST", "services", namespace, body=body)
 
     @contextlib.contextmanager
-    def another_namespace(self) -> Iterator[str]:
+    def another_namespace(self) -> Generator[str]:
         """Provide an additional temporary namespace."""
         yield f"other-{uuid.uuid4().hex[:8]}"
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A credential plugin for the double, which counts its runs."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -11,19 +11,17 @@
 The cluster gets temporary namespaces. Objects read through this module show the test's namespace names instead.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from typing import Any
 
 from aiohttp import web
 
 from tests.harness.kubernetes.double import KubeDouble, RealCluster, kube_api
 
-Key = tuple[str, str, str]
+type Key = tuple[str, str, str]
 
 _GROUPS = {
     **dict.fromkeys(("ConfigMap", "Secret", "ServiceAccount"), "api"),
@@ -100,7 +98,7 @@ class Control:
 
 
 @contextlib.contextmanager
-def controlled(*namespaces: str, **options: Any) -> Iterator[Control]:
+def controlled(*namespaces: str, **options: Any) -> Generator[Control]:
     """Create these namespaces, and yield the access to their objects. ``options`` are passed to :func:`kube_api`."""
     assert "TEST_KUBECONFIG" in os.environ, "run these tests with scripts/with-kubernetes"
     cluster = RealCluster(os.environ["TEST_KUBECONFIG"])

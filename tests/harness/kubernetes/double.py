@@ -22,15 +22,14 @@ temporary namespace, which is deleted at the end. Only the double has faults, wa
 Do not use loopback or link-local addresses: a real API server rejects such endpoints.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os
 import tempfile
 import uuid
+from collections.abc import Awaitable, Callable, Generator, Mapping, Sequence
 from pathlib import Path
-from typing import Any, Awaitable, Callable, Iterator, Mapping, Sequence
+from typing import Any
 
 import kubernetes
 from aiohttp import web
@@ -230,7 +229,7 @@ class RealCluster(KubeApi):
         super().__init__("", {"kubeconfig": kubeconfig}, client)
 
     @contextlib.contextmanager
-    def another_namespace(self) -> Iterator[str]:
+    def another_namespace(self) -> Generator[str]:
         name = f"selfheal-test-{uuid.uuid4().hex[:8]}"
         self.request("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
         # Pods are rejected until the namespace has a default service account. Create it rather than wait for the
@@ -263,7 +262,7 @@ def kube_api(
     tls: bool = True,
     client_certificate: bool = False,
     authority: Callable[[Path], CertificateAuthority] = CertificateAuthority,
-) -> Iterator[KubeDouble]:
+) -> Generator[KubeDouble]:
     """Run the double on a free port of ``host``.
 
     :param tls: False serves plain HTTP, like ``kubectl proxy``.
@@ -291,7 +290,7 @@ def kube_api(
 
 
 @contextlib.contextmanager
-def any_kube_api() -> Iterator[KubeApi]:
+def any_kube_api() -> Generator[KubeApi]:
     """Provide the real cluster in the environment variable TEST_KUBECONFIG if it is set, otherwise the double."""
     kubeconfig = os.environ.get("TEST_KUBECONFIG")
     with _real_kube_api(kubeconfig) if kubeconfig else kube_api() as api:
@@ -299,7 +298,7 @@ def any_kube_api() -> Iterator[KubeApi]:
 
 
 @contextlib.contextmanager
-def _real_kube_api(kubeconfig: str) -> Iterator[RealCluster]:
+def _real_kube_api(kubeconfig: str) -> Generator[RealCluster]:
     cluster = RealCluster(kubeconfig)
     with cluster.another_namespace() as cluster.namespace:
         yield cluster

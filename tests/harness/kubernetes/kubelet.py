@@ -11,21 +11,19 @@ with the port as two bytes, little endian (k8s.io/kubelet/pkg/cri/streaming/port
 as containerd words them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os
 import socket
 import subprocess
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 
 from aiohttp import WSMsgType, web
 
 PROTOCOL = "v4.channel.k8s.io"
 
-Connect = Callable[[int], socket.socket]
+type Connect = Callable[[int], socket.socket]
 """Connects to a port on a pod's localhost, or raises OSError."""
 
 _HELPER = """
@@ -41,7 +39,7 @@ while port := channel.recv(8):
 
 
 @contextlib.contextmanager
-def pod_network(prefix: Sequence[str]) -> Iterator[Connect]:
+def pod_network(prefix: Sequence[str]) -> Generator[Connect]:
     """Provide a function that opens connections inside a pod's network namespace.
 
     :param prefix: the command prefix that runs a program in that namespace.

@@ -8,15 +8,13 @@ in network and PID namespaces of its own. The node serves port-forwards and logs
 probed again, and a failed startup probe fails the test.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import itertools
 import os
 import ssl
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Generator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
@@ -194,7 +192,7 @@ def _now() -> str:
 
 
 @contextmanager
-def node(api: RealCluster, directory: Path) -> Iterator[None]:
+def node(api: RealCluster, directory: Path) -> Generator[None]:
     """Run the pods of the cluster until the context ends. An error of the node is raised then."""
     assert_isolated()
     running = _Node(api, directory)

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Kubernetes objects as plain dicts, in the shape in which an API server takes and returns them."""
 
-from __future__ import annotations
-
 import uuid
-from typing import Any, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 HOLD = "test.selfheal.cluster/hold"  # the finalizer that keeps a deleted pod around: a terminating one
 OVER_CAPACITY = {"endpoints.kubernetes.io/over-capacity": "truncated"}

@@ -8,15 +8,13 @@
 The programs must be on PATH. There is no kubelet: tests write the pods' status, and no container runs.
 """
 
-from __future__ import annotations
-
 import os
 import secrets
 import signal
 import subprocess
 import sys
 import urllib.request
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -38,7 +36,7 @@ starts, it deletes all Endpoints that have no Service.
 
 
 @contextmanager
-def own_cluster(address: str = "", port: int = 6443, controller_options: Sequence[str] = ()) -> Iterator[Path]:
+def own_cluster(address: str = "", port: int = 6443, controller_options: Sequence[str] = ()) -> Generator[Path]:
     """Start the control plane, and yield the path of its administrator's kubeconfig."""
     if not address:
         (address,) = loopback_addresses(1)

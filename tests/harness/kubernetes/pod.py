@@ -13,8 +13,6 @@ environment. Volumes, user, groups, privileges, environment and working director
 owners and modes that a kubelet sets. It uses the host network, so that it can reach the API double. Requires root.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os
@@ -25,7 +23,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -149,7 +147,7 @@ def container(
     namespace: str,
     directory: Path,
     metadata: Mapping[str, str] | None = None,
-) -> Iterator[Container]:
+) -> Generator[Container]:
     """Start the pod's container, and kill it when the context ends.
 
     :param pod: the pod spec, which must have exactly one container.

@@ -6,8 +6,6 @@
 The subprotocol is v5.channel.k8s.io: each message starts with its channel, and 255 closes the channel that follows.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

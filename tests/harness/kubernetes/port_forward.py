@@ -7,16 +7,14 @@ with echoing() as echo, api_with_a_pod() as server, forwarding(server, echo) as 
     unreachable_reason(api, timeout=1)
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno
 import socket
 import socketserver
 import threading
-from collections.abc import Awaitable, Callable, Iterator
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable, Generator
+from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
@@ -39,8 +37,6 @@ UNLISTED_NODE = Node("chat@10.1.0.1")
 TIMEOUT = 20.0
 EPMD = 4369
 
-T = TypeVar("T")
-
 
 class _Echo(socketserver.BaseRequestHandler):
     def handle(self) -> None:
@@ -49,7 +45,7 @@ class _Echo(socketserver.BaseRequestHandler):
 
 
 @contextlib.contextmanager
-def echoing() -> Iterator[tuple[str, int]]:
+def echoing() -> Generator[tuple[str, int]]:
     """Run an echo server that stands in for the pod's process, and yield its address and port."""
     address = loopback_addresses(1)[0]
     with socketserver.ThreadingTCPServer((address, 0), _Echo) as server:
@@ -65,14 +61,14 @@ def echoing() -> Iterator[tuple[str, int]]:
 
 
 @contextlib.contextmanager
-def api_with_a_pod() -> Iterator[KubeDouble]:
+def api_with_a_pod() -> Generator[KubeDouble]:
     with kube_api() as api:
         api.add_pod("chat-0", "10.1.0.1")
         yield api
 
 
 @contextlib.contextmanager
-def forwarding(server: KubeDouble, echo: tuple[str, int]) -> Iterator[KubeDouble]:
+def forwarding(server: KubeDouble, echo: tuple[str, int]) -> Generator[KubeDouble]:
     """Route the pod's port-forwards to the echo server, and reset the double afterwards."""
 
     def connect(port: int) -> socket.socket:
@@ -129,7 +125,7 @@ def failure(
     return error
 
 
-def with_port_forward(
+def with_port_forward[T](
     api: KubeDouble,
     port: int,
     work: Callable[[PortForward], Awaitable[T]],

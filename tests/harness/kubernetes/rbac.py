@@ -6,8 +6,6 @@
 https://kubernetes.io/docs/reference/access-authn-authz/authorization/#determine-the-request-verb
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

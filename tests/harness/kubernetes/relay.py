@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A relay in front of a real API server. It records the requests, and can fail or move the server's clock."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from email.utils import formatdate, parsedate_to_datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -33,7 +31,7 @@ class Relay:
 
 
 @contextlib.contextmanager
-def relay_to(cluster: RealCluster, address: str = "127.0.0.1") -> Iterator[Relay]:
+def relay_to(cluster: RealCluster, address: str = "127.0.0.1") -> Generator[Relay]:
     relay = Relay()
 
     class Handler(BaseHTTPRequestHandler):

@@ -7,10 +7,9 @@ https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-
 https://kubernetes.io/docs/concepts/overview/working-with-objects/field-selectors/
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any, Callable, Mapping
+from collections.abc import Callable, Mapping
+from typing import Any
 
 _KEY = r"(?:[A-Za-z0-9.-]+/)?[A-Za-z0-9](?:[A-Za-z0-9_.-]*[A-Za-z0-9])?"
 _VALUE = r"(?:[A-Za-z0-9](?:[A-Za-z0-9_.-]*[A-Za-z0-9])?)?"
@@ -28,7 +27,7 @@ _POD_FIELDS = (
 )
 _FIELDS = ("metadata.name", "metadata.namespace")
 
-Matches = Callable[[Mapping[str, Any]], bool]
+type Matches = Callable[[Mapping[str, Any]], bool]
 
 
 def label_selector(text: str) -> Matches:

@@ -7,8 +7,6 @@ The emulator stores objects and serves create, patch and delete. This module add
 selectors and pages, watches, port-forwards and faults.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json
@@ -16,9 +14,10 @@ import re
 import ssl
 import threading
 import weakref
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Awaitable, Callable, Mapping, NamedTuple
+from typing import Any, NamedTuple
 
 import kmock
 from aiohttp import web
@@ -32,7 +31,7 @@ from tests.harness.kubernetes.watches import Watches, plural_of
 _PORT_FORWARD = re.compile(r"/api/v1/namespaces/([^/]+)/pods/([^/]+)/portforward")
 OWN_REQUEST = "X-Test-Harness"  # marks the harness's own requests, which are not recorded and get no faults
 
-Answer = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
+type Answer = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
 
 
 class Request(NamedTuple):

@@ -6,8 +6,6 @@
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
@@ -23,7 +21,7 @@ FIRST_VERSION = 1000
 _DEFAULT_TIMEOUT = 1800
 _POLL = 0.1  # seconds between checks for a disconnected client
 
-Body = Mapping[str, Any]
+type Body = Mapping[str, Any]
 
 
 class Change(NamedTuple):

@@ -12,8 +12,6 @@
 Run as a program, inside a network namespace, it tests that a silently dead connection is detected.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
@@ -21,7 +19,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
@@ -98,7 +96,7 @@ class WatchRecord:
 
 
 @contextmanager
-def watching(params: Mapping[str, Any]) -> Iterator[WatchRecord]:
+def watching(params: Mapping[str, Any]) -> Generator[WatchRecord]:
     """Watch a source in a background thread. ``params`` has a topology's ``strategy`` and ``config``."""
     record = WatchRecord()
     source = parse_source({"topology": "t", **params})
@@ -129,14 +127,14 @@ def watching(params: Mapping[str, Any]) -> Iterator[WatchRecord]:
 
 
 @contextmanager
-def api_with_a_pod() -> Iterator[KubeDouble]:
+def api_with_a_pod() -> Generator[KubeDouble]:
     with kube_api() as api:
         api.add_pod("a", "10.1.0.1", labels={"app": "chat"})
         yield api
 
 
 @contextmanager
-def opened(api: KubeDouble, **config: Any) -> Iterator[WatchRecord]:
+def opened(api: KubeDouble, **config: Any) -> Generator[WatchRecord]:
     """Start a watch, and wait until its stream has been open long enough to count as healthy."""
     with watching(params_of(api, **config)) as record:
         record.await_change()

@@ -10,14 +10,12 @@ with browser(tmp_path) as opened:
     page.problems            # log entries, such as policy violations
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil
 import signal
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -93,7 +91,7 @@ class Page:
 
 
 @contextmanager
-def browser(directory: Path) -> Iterator[Callable[..., Page]]:
+def browser(directory: Path) -> Generator[Callable[..., Page]]:
     """Start Chromium with its profile in ``directory``, and yield a function that opens a file."""
     program = shutil.which("chromium")
     assert program, "chromium is missing. Run: scripts/setup test"

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs promtool, with which Prometheus validates metrics, rules and expressions."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.harness.processes import run_command

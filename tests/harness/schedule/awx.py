@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the role ``schedule`` against the AWX double, with the real awx.awx."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

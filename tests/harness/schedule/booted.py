@@ -14,8 +14,6 @@ The container shares this machine's network, so it reaches nodes on loopback. It
 mounts of this environment's libraries, its Python and the checkout. Everything is removed at the end.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal
@@ -23,7 +21,7 @@ import subprocess
 import sys
 import sysconfig
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -233,7 +231,7 @@ class Control(Ansible):
 
 
 @contextmanager
-def booted() -> Iterator[Booted]:
+def booted() -> Generator[Booted]:
     lacking = [name for name in ("debootstrap", "systemd-nspawn", "unshare") if not shutil.which(name)]
     assert not lacking, f"no {', '.join(lacking)}: scripts/install-packages debootstrap systemd-container util-linux"
     assert os.geteuid() == 0, "only root can start a container of systemd-nspawn"

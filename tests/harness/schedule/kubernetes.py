@@ -9,8 +9,6 @@ schedule.run("--check", **connection(api))            # through the API
 schedule.rendered()["Deployment", "ops"]              # as files
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import sys

@@ -13,12 +13,10 @@ Everything else, including the network and /tmp, is shared with the host. A help
 alive, and exits with this process.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -111,7 +109,7 @@ class Machine:
         self._ok("sh", "-ec", _INSTALL, "sh", str(_BIN), str(COLLECTIONS), f"{self._layers}/installed")
 
     @contextmanager
-    def running_cron(self) -> Iterator[None]:
+    def running_cron(self) -> Generator[None]:
         """Run cron without this machine's jobs. It has its own PID namespace, so its jobs end with it."""
         jobs = "/etc/cron.d/* /etc/crontab /etc/anacrontab /var/spool/cron/crontabs/*"
         self._ok("sh", "-c", f"rm -rf {jobs} {CRON_PID_FILE}")
@@ -174,7 +172,7 @@ class Machine:
 
 
 @contextmanager
-def machine(ansible: Ansible, seconds: float = SECONDS) -> Iterator[Machine]:
+def machine(ansible: Ansible, seconds: float = SECONDS) -> Generator[Machine]:
     """Yield the machine. ``seconds`` is the time limit of :meth:`Machine.run`."""
     host = Machine(seconds)
     ansible.prefix = host.prefix

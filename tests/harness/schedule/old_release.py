@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The release from which the porting guide starts. It comes from git's history, which only the nightly suites have."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

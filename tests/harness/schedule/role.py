@@ -13,13 +13,11 @@ service = Service(schedule.host, "selfheal")              # run the unit's comma
 process = service.start()
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex
 import subprocess
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -72,7 +70,7 @@ class Scheduler(Role):
 
 
 @contextmanager
-def scheduler(directory: Path, **options: Any) -> Iterator[Scheduler]:
+def scheduler(directory: Path, **options: Any) -> Generator[Scheduler]:
     """Yield a ``Scheduler``. ``options`` are the role's variables without the prefix ``schedule_``."""
     ansible = Ansible(directory, PYTHONDONTWRITEBYTECODE="1")
     with machine(ansible) as host:

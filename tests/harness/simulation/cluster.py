@@ -8,8 +8,6 @@ driver = SimulatedDriver(cluster)
 cluster.isolate("app@10.0.0.1")                                           # a test may change it during a run
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial

@@ -6,8 +6,6 @@
 The replies and refusals are those of etcd 3.4 with its strict reconfiguration check.
 """
 
-from __future__ import annotations
-
 import http.client
 import io
 import itertools

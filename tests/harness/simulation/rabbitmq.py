@@ -6,11 +6,8 @@
 The cluster has one quorum queue, and may have classic queues. Partitions leave no trace, as with Khepri.
 """
 
-from __future__ import annotations
-
 import re
-from collections.abc import Callable, Iterator, Sequence
-from collections.abc import Set as AbstractSet
+from collections.abc import Callable, Iterator, Sequence, Set
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -179,14 +176,14 @@ class SimulatedRabbitMQ(SimulatedTable[Broker]):
         cluster_id = _CLUSTER_ID if broker.members else f"that of {broker.name}"
         return replace(view, cluster_id=cluster_id, data=frozenset(data), definitions=frozenset())
 
-    async def probe_reachable_peers(self, member: RabbitNodeStatus, running: AbstractSet[str]) -> RabbitNodeStatus:
+    async def probe_reachable_peers(self, member: RabbitNodeStatus, running: Set[str]) -> RabbitNodeStatus:
         return replace(member, reached=self._reached_by(self.brokers[member.observer]).intersection(running))
 
     async def read_definitions(self, _member: RabbitNodeStatus) -> frozenset[Definition]:
         return frozenset({Definition("queue", "orders", 0)})
 
     async def find_queues_at_risk(
-        self, _member: RabbitNodeStatus, _running: AbstractSet[str], node: str, is_emptied: bool = False
+        self, _member: RabbitNodeStatus, _running: Set[str], node: str, is_emptied: bool = False
     ) -> tuple[str, ...]:
         remaining = self.replicas - {node} if node in self._active() else self.replicas
         has_classic_queue = self.brokers[node].has_messages and not is_emptied
@@ -194,7 +191,7 @@ class SimulatedRabbitMQ(SimulatedTable[Broker]):
         return (*[_QUEUE] * needs_node, *[f"queue://own{node.rpartition('.')[2]}"] * has_classic_queue)
 
     async def read_replica_status(
-        self, _member: RabbitNodeStatus, _running: AbstractSet[str], nodes: AbstractSet[str], *_sizes: object
+        self, _member: RabbitNodeStatus, _running: Set[str], nodes: Set[str], *_sizes: object
     ) -> ReplicaStatus:
         problems = [ReplicaProblem("not_member", node, _QUEUE) for node in sorted(self.replicas - self.members)]
         if self.replicas and not self._is_majority(self.replicas):
@@ -251,5 +248,5 @@ class SimulatedRabbitMQ(SimulatedTable[Broker]):
     def _reached_by(self, broker: Broker) -> frozenset[str]:
         return frozenset(self._active() - {broker.name} if broker.name in self._active() else ())
 
-    def _is_majority(self, voters: AbstractSet[str]) -> bool:
+    def _is_majority(self, voters: Set[str]) -> bool:
         return 2 * len(self._active() & voters) > len(voters)

@@ -6,8 +6,6 @@
 The servers do not gossip. Each has its own view of the owners of slots and of the configuration epochs.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
@@ -25,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.slot_survey import slot_of_key
 
 ACCESS = ConnectionSettings(timeout=1)
-Fault = Callable[[], "str | None"]
+type Fault = Callable[[], str | None]
 
 
 @cache

@@ -8,8 +8,6 @@ runs.converge(listed)                   # the result of membership
 runs.clock.passes(60)
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Mapping
 from pathlib import Path

@@ -7,8 +7,6 @@ The property: from any state that random faults and runs can reach, if a quorum 
 runs reach ``whole``. The only help allowed is a remedy that a run states in its messages.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random
@@ -17,7 +15,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
@@ -37,9 +35,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_s
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.runs import Clock
 
-Result = dict[str, Any]
+type Result = dict[str, Any]
 """The result of ``membership``, with its ``warnings``."""
-ServerT = TypeVar("ServerT")
 
 _MOST_FAULTS = 6
 _MOST_RUNS = 60
@@ -48,7 +45,7 @@ _POLICY_REMEDIES = {"drain": True, "max_prune": "100%", "min_tolerance": 0, "pru
 """The value that an operator gives to a policy option when a message names it."""
 
 
-class SimulatedTable(ABC, Generic[ServerT]):
+class SimulatedTable[ServerT](ABC):
     """A cluster, its source and its operator. ``history`` has a line for each fault, run and remedy.
 
     ``policy`` starts with the defaults, so that the runs meet the refusals that users meet.

@@ -6,16 +6,12 @@
 It does not wait for threads: while a thread works, the clock jumps to the next timeout.
 """
 
-from __future__ import annotations
-
 import asyncio
 import selectors
 from collections.abc import Awaitable, Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
-
-T = TypeVar("T")
 
 
 class _Selector(selectors.SelectSelector):
@@ -40,13 +36,13 @@ class VirtualTimeLoop(asyncio.SelectorEventLoop):
         return self._virtual.now
 
 
-def run(work: Coroutine[Any, Any, T]) -> T:
+def run[T](work: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine like ``asyncio.run``, in virtual time."""
     with asyncio.Runner(loop_factory=VirtualTimeLoop) as runner:
         return runner.run(work)
 
 
-def run_without_thread(work: Callable[[], T]) -> asyncio.Future[T]:
+def run_without_thread[T](work: Callable[[], T]) -> asyncio.Future[T]:
     """Do the work now and return a finished future. It replaces ``to_thread`` in virtual time."""
     future: asyncio.Future[T] = asyncio.get_running_loop().create_future()
     try:

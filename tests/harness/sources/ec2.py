@@ -11,8 +11,6 @@ with ec2() as cloud:
     cloud.stop()
 """
 
-from __future__ import annotations
-
 import http.client
 import http.server
 import ipaddress
@@ -24,7 +22,7 @@ import threading
 import urllib.error
 import urllib.parse
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import closing, contextmanager
 
 from tests.harness.ansible.bundle import PARTS, with_bundle
@@ -174,7 +172,7 @@ def _value(tag: str, xml: str) -> str:
 
 
 @contextmanager
-def ec2() -> Iterator[Ec2]:
+def ec2() -> Generator[Ec2]:
     cloud = Ec2()
     try:
         cloud.wait_ready()

@@ -10,8 +10,6 @@ with lan(3) as net:                           # hosts 10.65.0.1 … 10.65.0.3 on
         net.hosts[0].run("discover", {…})     # the strategy, or the whole round, run on that host
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import os
@@ -20,7 +18,7 @@ import socket
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -82,7 +80,7 @@ def heartbeats(
     atoms: str = "[]",
     name: str = "node()",
     every: int = 20,
-) -> Iterator[None]:
+) -> Generator[None]:
     """Make the node send heartbeats for the duration of the context.
 
     :param interface: the address of the interface to send on; None for the default.
@@ -114,7 +112,7 @@ def heartbeats(
 
 
 @contextmanager
-def all_heartbeats(nodes: Sequence[Beam], port: int = PORT, **options: Any) -> Iterator[None]:
+def all_heartbeats(nodes: Sequence[Beam], port: int = PORT, **options: Any) -> Generator[None]:
     with ExitStack() as stack:
         for node in nodes:
             stack.enter_context(heartbeats(node, port, **options))
@@ -165,13 +163,13 @@ class Lan:
 
 
 @contextmanager
-def lan(size: int) -> Iterator[Lan]:
+def lan(size: int) -> Generator[Lan]:
     with ExitStack() as stack:
         yield Lan(stack, size)
 
 
 @contextmanager
-def members(hosts: Sequence[Host], port: int = 9100) -> Iterator[list[Beam]]:
+def members(hosts: Sequence[Host], port: int = 9100) -> Generator[list[Beam]]:
     """Start an unconnected node on each host, on a fixed port and without epmd."""
 
     def start(home: Path) -> Iterator[Beam]:
@@ -185,7 +183,7 @@ def members(hosts: Sequence[Host], port: int = 9100) -> Iterator[list[Beam]]:
 
 
 @contextmanager
-def flood(port: int = PORT, *, host: Host | None = None, valid: bool = False) -> Iterator[None]:
+def flood(port: int = PORT, *, host: Host | None = None, valid: bool = False) -> Generator[None]:
     """Send invalid packets as fast as possible for the duration of the context.
 
     :param valid: send valid heartbeats of one fake node instead.

@@ -9,8 +9,6 @@ script.once(script.listing(["127.0.0.2"]))        # shell code for the next call
 script.runs("exit 1")
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterable, Mapping

@@ -9,15 +9,13 @@ with postgres() as database:
     database.stop()
 """
 
-from __future__ import annotations
-
 import os
 import pwd
 import shutil
 import signal
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -95,7 +93,7 @@ def _unprivileged_prefix(directory: Path) -> list[str]:
 
 
 @contextmanager
-def postgres() -> Iterator[Postgres]:
+def postgres() -> Generator[Postgres]:
     with tempfile.TemporaryDirectory(prefix="postgres-") as directory:
         server = Postgres(Path(directory))
         try:

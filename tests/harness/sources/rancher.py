@@ -13,10 +13,8 @@ Like the real service, it sends JSON only if the client accepts it, always as te
 object with code, message and type.
 """
 
-from __future__ import annotations
-
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
@@ -77,6 +75,6 @@ def container(number: int, address: str) -> dict[str, Any]:
 
 
 @contextmanager
-def rancher_metadata(addresses: Sequence[str] = ()) -> Iterator[Metadata]:
+def rancher_metadata(addresses: Sequence[str] = ()) -> Generator[Metadata]:
     with running(Metadata(addresses)) as metadata:
         yield metadata

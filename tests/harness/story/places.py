@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The places in which a project runs. Each is set up as its page of the manual says."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -13,7 +11,7 @@ import signal
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 
@@ -388,7 +386,7 @@ class AwxSchedule(AwxRole):
         self.enter_context(self._launching_jobs())
 
     @contextmanager
-    def _launching_jobs(self) -> Iterator[None]:
+    def _launching_jobs(self) -> Generator[None]:
         is_over = threading.Event()
 
         def launch() -> None:

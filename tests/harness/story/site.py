@@ -6,10 +6,8 @@
 It needs root. The test's thread is on the machines' router, so only a task on the controller reaches a receiver.
 """
 
-from __future__ import annotations
-
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -118,7 +116,7 @@ def restart(host: SshMachine) -> None:
 
 
 @contextmanager
-def running_site() -> Iterator[Site]:
+def running_site() -> Generator[Site]:
     with (
         TemporaryDirectory() as directory,  # a short path, for the sockets of ssh
         routed(5) as net,

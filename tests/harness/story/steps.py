@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The changes to the cluster that every place must handle in the same way."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable, Sequence

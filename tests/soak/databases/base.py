@@ -14,8 +14,6 @@ After each step, while a client appends rows:
 5. After the step ``repair``, the verdict becomes ``whole``, and ``rolling`` must succeed.
 """
 
-from __future__ import annotations
-
 import random
 import shutil
 import threading
@@ -143,7 +141,7 @@ class DatabaseSoak(ABC):
         before = len(self.writer.acknowledged) + 1  # one write may be under way
         try:
             wait_until(lambda: len(self.writer.acknowledged) > before, timeout, "a write", exact=True)
-        except (AssertionError, TimeoutError):
+        except AssertionError, TimeoutError:
             return False
         return True
 

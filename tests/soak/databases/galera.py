@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Galera in the soak. With an odd seed, the first node keeps the ``gcomm://`` of its bootstrap until a repair."""
 
-from __future__ import annotations
-
 import shutil
 from contextlib import ExitStack, suppress
 from typing import ClassVar

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the shipped alerts that the metrics of a soak's rounds would fire, with ``promtool test rules``."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess
@@ -74,5 +72,5 @@ def _scrape(metrics: str, clock_offset: float) -> dict[str, str]:
 
 
 def _values_of(series: str, scrapes: Sequence[Mapping[str, str]]) -> Iterator[str]:
-    for before, scrape in zip([{}, *scrapes], scrapes):
+    for before, scrape in zip([{}, *scrapes], scrapes, strict=False):
         yield scrape.get(series, "stale" if series in before else "_")

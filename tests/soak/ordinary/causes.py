@@ -6,8 +6,6 @@
 The soak stops, freezes and unplugs nodes. It never changes a cookie, restricts a node's peers, or closes one port.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The controller of an ordinary soak: a loop or a series of scheduled runs, in the controller's network namespace."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import multiprocessing

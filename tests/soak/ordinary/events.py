@@ -13,8 +13,6 @@ seconds before the event begins. The method of the same name in ``mesh_life.py``
 ``by-hand`` is in ``life.py``, and needs the source ``project``.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The figures of an Erlang seed, their sums over a run, and the comparison of the set-ups."""
 
-from __future__ import annotations
-
 import json
 import statistics
 from collections import Counter, defaultdict
@@ -12,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-Timing = tuple[float, str]
+type Timing = tuple[float, str]
 """Seconds, and where they were measured."""
 _FILE = "figures.json"
 _SLOWEST = 3

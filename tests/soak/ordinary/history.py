@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the journal has reported so far about the health of the nodes, and about the controller's rounds."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 

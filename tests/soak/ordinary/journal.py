@@ -15,14 +15,12 @@ Each entry has a ``time`` and a ``kind``. The checks read nothing else.
   ``states``).
 """
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path
 from typing import Any
 
-Entry = dict[str, Any]
+type Entry = dict[str, Any]
 STARTING, UP, FROZEN, CUT, STOPPED, LOST = "starting", "up", "frozen", "cut", "stopped", "lost"
 """The states of a node. A stopped node has closed its connections, and a lost node has not."""
 

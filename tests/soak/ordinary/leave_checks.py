@@ -6,8 +6,6 @@
 The leave of a listed node is a rejoin. Only a rejoin in a later step may follow a leave, as it has a cause of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from tests.soak.ordinary.join_checks import LONGEST_OUT

@@ -15,8 +15,6 @@ Alerts need minutes, so an event can stretch a moment on the alert clock. It cho
 real life, such as the drain of a node, and first waits for a round that has seen this state.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from abc import ABC, abstractmethod

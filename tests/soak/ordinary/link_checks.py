@@ -12,8 +12,6 @@ The nodes record each connect and disconnect that the controller makes them perf
 3. Only a fault came shortly before it, or both did, or neither. The summary counts these three cases separately.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

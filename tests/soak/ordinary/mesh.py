@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The links of an Erlang mesh, as the nodes have reported them to the journal."""
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The ordinary events of an Erlang mesh. ``events.py`` explains their arguments."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator
@@ -98,7 +96,7 @@ class MeshLife(Life):
     async def rolling(self, count: int, lag: int) -> None:
         """Replace the oldest nodes one by one, so slowly that some old node is draining for 15 minutes."""
         old = self._take(0, count)
-        for previous, pod in zip([None, *old], old):
+        for previous, pod in zip([None, *old], old, strict=False):
             self._pods.publish({pod: TERMINATING})
             if previous:
                 await self._remove(previous)

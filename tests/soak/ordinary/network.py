@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The network of an ordinary soak, in which hosts come and go, and an address without a host drops all packets."""
 
-from __future__ import annotations
-
 from tests.soak.network import BRIDGE_ADDRESS, CONTROLLER, Network, address_of, command_on, run_ip
 
 HOSTS = tuple(f"s{number}" for number in range(1, 100))

@@ -6,8 +6,6 @@
 Trouble needs minutes, so these events move the stored timers into the past.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -7,8 +7,6 @@ An application such as Horde acts on each link as it appears, and drops the memb
 reads the nodes' connect calls, because on a busy machine the time between two links says little.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

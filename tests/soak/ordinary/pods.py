@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Erlang nodes of an ordinary soak. Each has a host of its own, like a pod, and records its life in the journal."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import socket

@@ -14,7 +14,7 @@ from typing import Any
 
 from tests.soak.ordinary.journal import Journal
 
-Loop = Callable[[Callable[[Any], None]], None]
+type Loop = Callable[[Callable[[Any], None]], None]
 """Runs a loop, and first passes its lock to the argument."""
 
 

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The nameserver that the controller and the nodes of an ordinary soak query, with or without a cache behind it."""
 
-from __future__ import annotations
-
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -47,7 +45,7 @@ class Resolver:
         self.server = FaultyNameserver(self._answer_from_zone, BRIDGE_ADDRESS, tcp=False)
 
     @contextmanager
-    def caching(self, home: Path) -> Iterator[None]:
+    def caching(self, home: Path) -> Generator[None]:
         """Answer from a cache that has just been refreshed, which is the worst moment for a deploy."""
         config = home / "unbound.conf"
         config.write_text(_UNBOUND.format(zone=self._zone, port=_CACHE_PORT))

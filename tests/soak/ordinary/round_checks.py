@@ -3,15 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The checks of what the controller reports, for all systems: no failed round, no hold, and no wrong cause."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from tests.soak.ordinary.causes import find_wrong_cause, messages_in
 from tests.soak.ordinary.history import History
 from tests.soak.ordinary.journal import Entry
 
-Problem = tuple[str, str]
+type Problem = tuple[str, str]
 """The name of a check, and how it failed."""
 _REPORTED_WITHIN = 20.0
 """Seconds for which a message may still describe a blip that had ended before its round began."""

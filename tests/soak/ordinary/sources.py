@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The sources of an ordinary soak: A records, pods in a real Kubernetes API server, or a file in the project."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import secrets

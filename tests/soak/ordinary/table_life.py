@@ -6,8 +6,6 @@
 No remedy is applied, and every acknowledged write must be kept. One member at a time has a fault.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The receivers of a soak with the setting ``hook``: a chat, and a balancer that builds its list from the events."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -37,7 +35,7 @@ def start_receivers(home: Path) -> tuple[Receiver, Receiver]:
     """Start the balancer's and the chat's receiver, and write the hook. curl needs far less CPU time than ``uri``."""
     receivers = Receiver(BRIDGE_ADDRESS), Receiver(BRIDGE_ADDRESS)
     tasks = []
-    for receiver, test in zip(receivers, ("not match('trouble_')", f"match('{_IN_CHAT}')")):
+    for receiver, test in zip(receivers, ("not match('trouble_')", f"match('{_IN_CHAT}')"), strict=False):
         threading.Thread(target=receiver.serve_forever, daemon=True).start()
         post = f"curl --silent --fail --data-binary {{{{ converge_event | to_json | quote }}}} {receiver.url}"
         tasks.append({"ansible.builtin.raw": post, "when": f"converge_event.event is {test}"})

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a soak needs to know about a clustered system. Each other file in this package describes one system."""
 
-from __future__ import annotations
-
 import random
 import time
 from abc import ABC, abstractmethod
@@ -15,11 +13,11 @@ from typing import Any, NamedTuple
 from tests.soak.network import Network
 from tests.soak.server import Server
 
-Result = Mapping[str, Any]
+type Result = Mapping[str, Any]
 """The result of the module ``membership``, with its warnings."""
-Options = dict[str, dict[str, Any]]
+type Options = dict[str, dict[str, Any]]
 """The ``config``, ``driver_config`` and ``policy`` of a topology."""
-VotingGroups = Mapping[str, frozenset[str]]
+type VotingGroups = Mapping[str, frozenset[str]]
 """The addresses of the voters of each group that needs a majority. The group MEMBERS is the cluster itself."""
 MEMBERS = "members"
 

@@ -8,8 +8,6 @@ the mesh comes to rest before each run. Ticks would take a minute to notice a fi
 that cross one. The links of a frozen node stay until a step ``wait``.
 """
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import time
@@ -42,7 +40,7 @@ class _Report(NamedTuple):
     losses: tuple[tuple[str, str], ...]
 
 
-_Reports = dict[str, _Report]
+type _Reports = dict[str, _Report]
 
 
 class Erlang(System):

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """etcd in a soak. One transaction appends an element to a list, and creates a key for it that may have a lease."""
 
-from __future__ import annotations
-
 import base64
 import http.client
 import json
@@ -13,7 +11,7 @@ import re
 import subprocess
 import time
 import urllib.request
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 from urllib.parse import urlsplit
@@ -170,7 +168,7 @@ class Etcd(System):
     def voting_groups(self, server: Server) -> VotingGroups:
         try:
             members = _call(server, "cluster/member/list")["members"]
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             return {}  # a learner refuses the request
         return {MEMBERS: frozenset(_host_of(member) for member in members if not member.get("isLearner"))}
 
@@ -188,7 +186,7 @@ class Etcd(System):
         return ""
 
     @contextmanager
-    def writer(self, server: Server) -> Iterator[Callable[[str], None]]:
+    def writer(self, server: Server) -> Generator[Callable[[str], None]]:
         lease = _call(server, "lease/grant", TTL=_TTL)["ID"]
 
         def append(element: str) -> None:

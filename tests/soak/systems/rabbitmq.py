@@ -9,8 +9,6 @@ partition handling. RabbitMQ 4 has no mirrored queues, so there the backlog is a
 The servers are those of the ``rabbitmqctl`` on the PATH. ``TEST_KHEPRI=1`` asserts that they use Khepri.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import queue
@@ -18,7 +16,7 @@ import random
 import re
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -168,7 +166,7 @@ class RabbitMQ(System):
             members = [server for server in servers if self.voting_groups(server)]
             sides = [_addresses_in(_evaluate(one, "mnesia:system_info(running_db_nodes)")) for one in members]
             winners = max(sides, key=lambda side: (sides.count(side), len(side)), default=frozenset())
-            losers = [server for server, side in zip(members, sides) if side != winners]
+            losers = [server for server, side in zip(members, sides, strict=True) if side != winners]
             first = re.search(r"Before you restart a member, run rabbitmqctl stop_app on (.+?)\. Members", messages)
             empty = [server for server in servers if first and server.address in _addresses_in(first[1])]
             reporters = [one for one in members if f"{_node(one)} reports a partition" in messages]
@@ -330,7 +328,7 @@ class RabbitMQ(System):
         return ""
 
     @contextmanager
-    def writer(self, server: Server) -> Iterator[Callable[[str], None]]:
+    def writer(self, server: Server) -> Generator[Callable[[str], None]]:
         confirmations: queue.Queue[Any] = queue.Queue()
 
         def write(value: str) -> None:
@@ -465,6 +463,6 @@ def _evaluate(server: Server, expressions: str, seconds: int = 15) -> str:
 
 
 @contextmanager
-def _channel(server: Server) -> Iterator[Any]:
+def _channel(server: Server) -> Generator[Any]:
     with Connection(ConnectionParameters(server.address), timeout=30) as connection:
         yield connection.channel()

@@ -7,13 +7,11 @@ Replication is asynchronous, so a write counts as acknowledged only once the rep
 ``rebalance``. The driver moves the highest slots first, so the last slot holds the data that is hard to move.
 """
 
-from __future__ import annotations
-
 import random
 import re
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from typing import Any
 
@@ -308,7 +306,7 @@ class RedisCluster(System):
         return ""
 
     @contextmanager
-    def writer(self, server: Server) -> Iterator[Callable[[str], None]]:
+    def writer(self, server: Server) -> Generator[Callable[[str], None]]:
         database = int(server.name[1:]) % self._databases
         with closing(ClusterClient(lambda: [(server.address, _PORT)], timeout=3, db=database)) as client:
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The guide's list of AWX objects, created exactly as it is written, heals a cluster."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the AWX double rejects and ignores the same things as AWX 24.6.1."""
 
-from __future__ import annotations
-
 import json
 import urllib.error
 import urllib.request

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the example execution and decision environments, with ansible-builder."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

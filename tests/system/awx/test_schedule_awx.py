@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the role ``schedule`` with the backend ``awx``, using the real awx.awx and a double of AWX's API."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -3,10 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The project's playbooks, and what the role ``schedule`` leaves alone in AWX."""
 
-from __future__ import annotations
-
 import json
-import sys
 from functools import partial
 
 import pytest
@@ -90,7 +87,6 @@ def test_unusable_options_for_the_state_change_nothing(schedule: Scheduler, cont
         awx_state_host="kubernetes",
         awx_approvers=["alice"],
     )
-    if sys.version_info >= (3, 13):  # older versions accept this CA
-        with kube_api(authority=partial(CertificateAuthority, key_identifiers=False)) as api:
-            schedule.fails("strict RFC 5280 checks", awx_state_namespace="ops", **connection(api))
+    with kube_api(authority=partial(CertificateAuthority, key_identifiers=False)) as api:
+        schedule.fails("strict RFC 5280 checks", awx_state_namespace="ops", **connection(api))
     assert controller.made == []

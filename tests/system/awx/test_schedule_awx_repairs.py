@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """After each repair that the role ``schedule`` makes in AWX, its next run changes nothing."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

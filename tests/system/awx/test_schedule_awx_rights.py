@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An organization admin installs the example by following the role's advice and the guide."""
 
-from __future__ import annotations
-
 import json
 import textwrap
 from pathlib import Path

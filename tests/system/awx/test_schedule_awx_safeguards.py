@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The role ``schedule`` neither misleads an approver in AWX, nor prints a webhook's key, nor abandons the state."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -6,8 +6,6 @@
 A block that matches no entry of KINDS needs a test that runs it: see tests/system/tooling/test_declared_blocks.py.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The example strategy and drivers of the guide "extending", applied to a copy of the checkout and run."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -6,8 +6,6 @@
 A command whose program has no entry in PROGRAMS fails.
 """
 
-from __future__ import annotations
-
 import argparse
 import functools
 import json

@@ -7,13 +7,11 @@ The addresses and the cookie path are replaced. libcluster and dns_cluster canno
 node makes their connect calls itself.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import signal
 import subprocess
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -85,7 +83,7 @@ class Page:
         return done.stdout
 
     @contextmanager
-    def node(self, address: str) -> Iterator[None]:
+    def node(self, address: str) -> Generator[None]:
         """Run the release on this address, and kill it on exit."""
         script = self.commands(START).replace(self._addresses[0], address)
         devnull = subprocess.DEVNULL
@@ -147,7 +145,7 @@ def test_documented_release_forms_a_cluster(ansible: Ansible, tmp_path: Path) ->
         for address in addresses:
             wait_until(partial(page.responds, address), 120, f"the release on {address}")
         assert converge()["changed"] is True
-        for address, name in zip(addresses, names):
+        for address, name in zip(addresses, names, strict=False):
             assert page.peers(address) == {*names} - {name}
 
         page.rpc(addresses[0], WATCH)

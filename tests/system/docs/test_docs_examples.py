@@ -7,15 +7,13 @@ The names and addresses of the examples exist in the test's network namespace. T
 real Kubernetes API, so tests/state/test_controllers.py runs it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shutil
 import socket
 import struct
 import subprocess
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -58,7 +56,7 @@ PUBLIC = {
 
 
 @contextmanager
-def _erlang_nodes() -> Iterator[list[Beam]]:
+def _erlang_nodes() -> Generator[list[Beam]]:
     """Start a node on each address. One epmd serves all of them, because they have the same basename and port."""
     with killing(subprocess.Popen(["epmd", "-port", str(EPMD_PORT)])):
         wait_until(lambda: is_listening("127.0.0.1", EPMD_PORT), 30, "epmd")
@@ -86,7 +84,7 @@ def _write_project(home: Path) -> None:
 
 
 @contextmanager
-def _site(home: Path) -> Iterator[tuple[Ansible, list[Beam]]]:
+def _site(home: Path) -> Generator[tuple[Ansible, list[Beam]]]:
     """Yield a controller with the user's project, and the unconnected nodes of ``chat``."""
     assert_isolated()
     for address in ADDRESSES:

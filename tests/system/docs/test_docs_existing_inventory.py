@@ -6,8 +6,6 @@
 ``su`` takes the place of ``sudo``, and the last step does not wait for 10 minutes.
 """
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 from pathlib import Path

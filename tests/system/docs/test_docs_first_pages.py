@@ -6,11 +6,9 @@
 The steps from the schedule on need ``sudo`` and a real systemd, so their controller is a booted Debian.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
@@ -96,7 +94,7 @@ def _wait_for_peers(host: SshMachine, others: Sequence[SshMachine]) -> None:
 @contextmanager
 def _application_page(
     controller: Booted | Machine, net: Routed, home: Path
-) -> Iterator[tuple[Reader, list[SshMachine]]]:
+) -> Generator[tuple[Reader, list[SshMachine]]]:
     """Start the Elixir guide's release on each host, and follow the page up to its schedule."""
     (home / "mix.exs").write_text(files(guide("elixir"))["mix.exs"])
     subprocess.run(["env", f"HOME={home}", "MIX_ENV=prod", "mix", "release", "--quiet"], cwd=home, check=True)
@@ -164,7 +162,7 @@ def _start_brokers(brokers: Sequence[SshMachine]) -> None:
 
 
 @contextmanager
-def _rabbitmq_page(controller: Booted | Machine, net: Routed, home: Path) -> Iterator[tuple[Reader, list[SshMachine]]]:
+def _rabbitmq_page(controller: Booted | Machine, net: Routed, home: Path) -> Generator[tuple[Reader, list[SshMachine]]]:
     """Form a cluster with a quorum queue on the first three hosts, and follow the page up to its schedule."""
     with ssh_machines(net, home / "machines", "mq", f"exec {_rabbitmq('rabbitmq-server')}") as hosts:
         _start_brokers(hosts[:3])

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the advice of the page "Nodes as inventory hosts" on SSH and DNS. It needs root."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the plays of the page "In your own playbooks" as an ordinary user, on Erlang nodes with SSH and a nameserver."""
 
-from __future__ import annotations
-
 import shlex
 from functools import partial
 
@@ -43,7 +41,9 @@ def test_plays_deploy_restart_list_and_heal() -> None:
         site.write("app.cluster.yml", yaml.safe_dump(cluster))
         site.write("group_vars/all.yml", f"chat_cookie: {COOKIE}")
         site.write("hosts", "\n".join(["[web]", *net.addresses]))
-        for address, ssh in zip(net.addresses, site.ssh_addresses):  # sshd does not listen at the node's address
+        for address, ssh in zip(
+            net.addresses, site.ssh_addresses, strict=False
+        ):  # sshd does not listen at the node's address
             site.write(f"host_vars/{address}.yml", f"ansible_host: {ssh}")
         play = partial(site.ansible.run, *command)
 

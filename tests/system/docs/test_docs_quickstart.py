@@ -7,8 +7,6 @@ The test has its own network namespace, so that 127.0.0.1 and the epmd port are 
 installs wheels that are downloaded first.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

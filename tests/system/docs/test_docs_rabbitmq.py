@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the example in the RabbitMQ guide."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the README's commands and plays on real Erlang nodes. test_docs.py checks its variables for AWX."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -32,7 +30,7 @@ def _block(words: str) -> str:
 
 
 @contextmanager
-def _project(home: Path, nodes: Sequence[Beam], strategy: str) -> Iterator[Ansible]:
+def _project(home: Path, nodes: Sequence[Beam], strategy: str) -> Generator[Ansible]:
     """List the nodes in the source, and write the README's cluster file for it."""
     shown = yaml.safe_load(files(blocks(README))["app.cluster.yml"])
     topology = shown["topologies"]["chat"]

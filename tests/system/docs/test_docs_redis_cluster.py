@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the guide to the driver ``redis_cluster`` on real servers. test_redis_cluster_access.py tests its ACL."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the manual's child that delays an Elixir application until its node has joined, beside a loop."""
 
-from __future__ import annotations
-
 import subprocess
 from contextlib import contextmanager
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The recipes for EC2 (moto), PostgreSQL (a real server) and Consul's DNS, run on real Erlang nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of converging real Erlang nodes that use mutual TLS."""
 
-from __future__ import annotations
-
 import json
 import socket
 from pathlib import Path

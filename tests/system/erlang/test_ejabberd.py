@@ -6,8 +6,6 @@
 Each test that uses ``three_members`` must restore it: three connected members that all have the user alice.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from pathlib import Path

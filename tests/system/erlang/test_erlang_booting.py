@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An application that waits for its first link does not find the driver among its connected nodes."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that a member with an unresponsive ``global`` is never left disconnected by the driver."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import connector
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import round as rounds

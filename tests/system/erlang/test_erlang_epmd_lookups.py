@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of how many epmd queries the driver makes for real nodes that share one epmd."""
 
-from __future__ import annotations
-
 import socket
 import socketserver
 import threading
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from typing import Any
 
@@ -56,7 +54,7 @@ class RelayHandler(socketserver.BaseRequestHandler):
 
 
 @contextmanager
-def relay(epmd_port: int, refused: bytes = b"") -> Iterator[Relay]:
+def relay(epmd_port: int, refused: bytes = b"") -> Generator[Relay]:
     with Relay(epmd_port, refused) as server:
         thread = threading.Thread(target=server.serve_forever)
         thread.start()

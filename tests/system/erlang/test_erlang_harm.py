@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A connect is tested between the nodes first. One that costs links anyway is undone, reported and held."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A lone node opens all its links at once, and a loop links a node soon after its network has healed."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import threading

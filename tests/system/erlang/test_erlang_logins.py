@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A join is held while a member completes no new connection, but not while only the controller is shut out."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from functools import cache
 

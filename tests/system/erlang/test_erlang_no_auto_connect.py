@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests with Erlang nodes that do not reconnect automatically (``dist_auto_connect`` is ``once`` or ``never``)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One DNS name lists the hosts of two applications, and each host has its own epmd."""
 
-from __future__ import annotations
-
 import subprocess
 from contextlib import ExitStack
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The name of the driver's hidden node: hash rings leave it out, and runs that draw the same name do not fail."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import ExitStack

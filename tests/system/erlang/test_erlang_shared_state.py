@@ -143,7 +143,7 @@ def test_two_routes_to_one_source_are_one_cluster(sides, run):
 def test_clusters_that_only_the_variable_kubeconfig_selects_are_not_linked(sides, run, tmp_path, monkeypatch):
     config = {"lookup": "pods", "selector": "app=chat", "node_basename": "app"}
     with kube_api() as first, kube_api() as second:
-        for name, api, nodes in zip(("production", "staging"), (first, second), sides):
+        for name, api, nodes in zip(("production", "staging"), (first, second), sides, strict=False):
             for number, node in enumerate(nodes):
                 api.add_pod(f"app-{number}", node.address, labels={"app": "chat"})
             api.kubeconfig(tmp_path / f"{name}.yml", namespace=api.namespace)

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of the Erlang distribution client against fake peers that violate the protocol."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools
@@ -31,7 +29,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.tls import Tl
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE
 
-Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
+type Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
 def open_at_fake(

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of the Erlang distribution client against real nodes that use TLS (``inet_tls_dist``)."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from typing import Any
 
@@ -59,7 +57,7 @@ def plain() -> Iterator[Beam]:
 
 
 @contextmanager
-def server_tls_node(signer: CertificateAuthority, host: str | None = None, **options: Any) -> Iterator[Beam]:
+def server_tls_node(signer: CertificateAuthority, host: str | None = None, **options: Any) -> Generator[Beam]:
     """Start a node that requires no client certificate. ``host`` overrides the host in the node's certificate."""
     tls = NodeTls(signer, demands=False, verifies=False)
     with beams(1, tls=lambda address: tls(host or address, **options)) as (node,):

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of ``policy.fence`` on real Erlang nodes that keep reconnecting by themselves."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

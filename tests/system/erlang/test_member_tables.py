@@ -7,8 +7,6 @@ The tests share two RabbitMQ nodes. Those with the fixture ``unclustered`` run f
 with ``two`` leave them as one cluster, except the last, which leaves them partitioned.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path

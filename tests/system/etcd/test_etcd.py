@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The etcd driver on real members."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import time

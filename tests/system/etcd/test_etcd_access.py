@@ -3,15 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The etcd driver with authentication, and with set-ups in which the JSON gateway is off or on another port."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re
 import socketserver
 import subprocess
 import threading
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any
@@ -187,7 +185,7 @@ class GrpcPort(socketserver.BaseRequestHandler):
 
 
 @contextmanager
-def _grpc_port(address: str) -> Iterator[None]:
+def _grpc_port(address: str) -> Generator[None]:
     with socketserver.TCPServer((address, 2379), GrpcPort) as server:
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         yield

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The findings for etcd nodes that were started or listed wrongly."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests the events of changes to a real etcd cluster that no run has made."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

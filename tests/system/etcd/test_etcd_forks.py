@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A real etcd member that has started as a cluster of its own, while a former peer has writes that it lacks."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -30,7 +28,7 @@ def write(member: Member, count: int) -> None:
 
 
 @contextmanager
-def steady_writes(member: Member) -> Iterator[None]:
+def steady_writes(member: Member) -> Generator[None]:
     def keep_writing() -> None:
         while not is_over.wait(0.02):
             member.call("kv/put", key="aw==")

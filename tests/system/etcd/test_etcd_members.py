@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How the etcd driver matches listed nodes with real members."""
 
-from __future__ import annotations
-
 from tests.harness.etcd import etcds, hex_ids
 from tests.harness.etcd_runs import heal, refusals, start_options
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A person finishes, undoes or changes the job of a run with etcdctl."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Sequence

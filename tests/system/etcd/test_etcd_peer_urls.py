@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The etcd driver with host names, a separate peer network, and members that their peers cannot reach."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import Any

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """New etcd nodes whose client port already accepts connections."""
 
-from __future__ import annotations
-
 import socket
 import socketserver
 import ssl
 import threading
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -25,7 +23,7 @@ from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
 
-Cluster = tuple[Members, dict[str, Any]]
+type Cluster = tuple[Members, dict[str, Any]]
 
 
 @pytest.fixture(params=[False, True], ids=["plain", "TLS"])
@@ -49,7 +47,7 @@ def start_grpc_proxy(node: Member, member: Member, tls: dict[str, str] | None) -
 
 
 @contextmanager
-def replying(node: Member, reply: bytes, tls: ssl.SSLContext | None = None) -> Iterator[None]:
+def replying(node: Member, reply: bytes, tls: ssl.SSLContext | None = None) -> Generator[None]:
     """Send this reply to each connection to the node's client port, and close the connection."""
 
     class Handler(socketserver.StreamRequestHandler):

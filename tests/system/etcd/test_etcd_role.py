@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One playbook run adds etcd members, starts them with a task file, and promotes them."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

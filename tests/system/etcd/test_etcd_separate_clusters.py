@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real etcd servers that were first started without a configuration, as Debian's package starts them."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import threading

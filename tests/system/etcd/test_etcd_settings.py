@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The etcd driver on real members whose settings are not the defaults."""
 
-from __future__ import annotations
-
 import base64
 import subprocess
 from collections import Counter
@@ -135,7 +133,7 @@ def test_members_restored_from_different_snapshots_are_not_whole(tmp_path: Path)
         for member in members:
             member.kill()
         cluster = ",".join(f"{one.name}={one.peer_url}" for one in members)
-        for member, name in zip(members, ("older", "newer", "newer")):
+        for member, name in zip(members, ("older", "newer", "newer"), strict=False):
             member.wipe()
             own = f"--name={member.name}", f"--initial-advertise-peer-urls={member.peer_url}"
             etcdctl(

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The number of failures that the driver promises, checked by killing that many real etcd voters at once."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness.etcd import etcds

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the event source with real sources, and with a queue of size one as in ansible-rulebook."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import runpy

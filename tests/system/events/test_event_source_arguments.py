@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the arguments of the event source and the inventory files that it reads."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

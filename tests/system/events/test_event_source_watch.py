@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the event source while it watches a Kubernetes API."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the rulebooks in a real ansible-rulebook, which heals real nodes when their source changes."""
 
-from __future__ import annotations
-
 import json
 import math
 import threading
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -35,7 +33,7 @@ _TIMEOUT = 120
 
 
 @contextmanager
-def _healing(ansible: Ansible, api: KubeDouble, nodes: Sequence[Beam], alone: Beam) -> Iterator[Rulebook]:
+def _healing(ansible: Ansible, api: KubeDouble, nodes: Sequence[Beam], alone: Beam) -> Generator[Rulebook]:
     """Run the rulebook ``heal`` with two topologies: ``nodes`` as Kubernetes pods, and the single node ``alone``."""
     config = {"namespace": api.namespace, "node_basename": "app", "lookup": "pods", **api.auth}
     config["api_key"] = "{{ lookup('ansible.builtin.env', 'CHAT_API_KEY') }}"
@@ -207,7 +205,7 @@ class Controller(HttpService):
 
 
 @contextmanager
-def _healing_by_jobs(ansible: Ansible, controller: Controller, **variables: Any) -> Iterator[Rulebook]:
+def _healing_by_jobs(ansible: Ansible, controller: Controller, **variables: Any) -> Generator[Rulebook]:
     environment = {
         **{"EDA_CONTROLLER_URL": controller.url, "EDA_CONTROLLER_TOKEN": "a-token-of-the-tests"},
         **{"EDA_JOB_TEMPLATE_REFRESH_DELAY": "0.1", "EDA_MAX_CONCURRENT_ACTIONS": "3"},

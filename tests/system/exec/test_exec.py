@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of the exec driver's connects and prunes, on a cluster that is simulated with files."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of how the exec driver runs commands and reports their failures."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A program for the driver ``external`` that manages etcd, whose members are added before they start."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

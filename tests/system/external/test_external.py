@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``external`` with real programs. tests/mongodb has the tests of the shipped example."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

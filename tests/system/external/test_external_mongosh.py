@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The commands that the program ``mongodb`` prints, pasted into ``mongosh`` on a replica set with TLS and a login."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

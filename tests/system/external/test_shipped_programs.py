@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How ``driver_config.program`` finds and starts a shipped program. The suites of the systems test what it reports."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the inventory plugin, through ansible-inventory and through plays."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 
@@ -186,7 +184,7 @@ def test_ipv6_nodes_can_be_selected_with_ansible_host_patterns(ansible: Ansible,
     assert data["cluster_chat"]["hosts"] == hosts
     task = {"ansible.builtin.debug": {"msg": "{{ node_name }}"}}
     plays = [{"hosts": host, "gather_facts": False, "tasks": [task]} for host in hosts]
-    for limit, expected in (([], dict(zip(hosts, names))), (["--limit", hosts[0]], {hosts[0]: names[0]})):
+    for limit, expected in (([], dict(zip(hosts, names, strict=False))), (["--limit", hosts[0]], {hosts[0]: names[0]})):
         shown = ansible.playbook(plays, "-i", str(file), *limit).ok()
         assert {line["host"]: line["result"]["msg"] for line in shown.results} == expected
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the inventory plugin's cache, including what must never be cached."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

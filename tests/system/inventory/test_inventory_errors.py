@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that invalid topologies and name clashes are reported and do not affect other topologies."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

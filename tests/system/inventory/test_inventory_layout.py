@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """No slip in the layout of a cluster file lets a topology run without one of its options."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -162,7 +160,7 @@ def _is_valid(name: str, options: dict[str, Any]) -> bool:
     given = {key: value for key, value in without_unset(options).items() if key in TOPOLOGY_SPEC}
     try:
         parse_topology(validate_options(name, TOPOLOGY_SPEC, given))
-    except (PluginError, OptionError):
+    except PluginError, OptionError:
         return False
     return True
 

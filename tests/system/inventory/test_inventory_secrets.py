@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for secrets and templates in an inventory file."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

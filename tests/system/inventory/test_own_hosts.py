@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that a cluster file beside the user's own inventory never sends a task to the wrong machine."""
 
-from __future__ import annotations
-
 import json
 import sys
 from typing import Any
@@ -66,7 +64,7 @@ def test_play_gets_a_topology_or_a_foreign_node_only_by_asking_for_it(ansible: A
         foreign: [foreign],
     }
     flags = sources(ansible, topologies, hosts, order)
-    assert dict(zip(expected, selected(ansible, flags, list(expected)))) == expected
+    assert dict(zip(expected, selected(ansible, flags, list(expected)), strict=True)) == expected
     assert ran_on(ansible.run("ansible", "all", *flags, "-m", "debug")) == machines
     assert ansible.run("ansible", "all", *flags, "--list-hosts").stdout.split()[2:] == ["web1", "web2", "cache1"]
     seen = play(ansible, flags, "web1", tasks=[{"debug": {"msg": "{{ [hostvars | sort, groups.all | sort] }}"}}])

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """``vars_from``: a topology's templates use the variables of a group in the user's own inventory."""
 
-from __future__ import annotations
-
 import json
 import ssl
 import sys
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Iterator, Mapping
 from contextlib import contextmanager
 from importlib.util import find_spec
 from pathlib import Path
@@ -112,7 +110,7 @@ class EventSink(HttpService):
 
 
 @contextmanager
-def as_pod(ansible: Ansible, account: Path) -> Iterator[list[str]]:
+def as_pod(ansible: Ansible, account: Path) -> Generator[list[str]]:
     """Give Ansible a pod's service account, in a mount namespace. Yield the Events that it publishes."""
     write(account, {"token": "a-token", "namespace": "ops"})
     mount = f'mount -t tmpfs run /run && mkdir -p {SERVICE_ACCOUNT} && cp "$0"/* {SERVICE_ACCOUNT} && exec "$@"'

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The fixture that the tests of the Kubernetes strategy share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The kubernetes strategy against an API server: the double, or the real cluster that TEST_KUBECONFIG names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

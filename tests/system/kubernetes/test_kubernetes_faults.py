@@ -5,8 +5,6 @@
 
 Against the double only: a real cluster has no faults on demand."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

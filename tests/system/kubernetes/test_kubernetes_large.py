@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Memory use and page prefetching when listing many large pods."""
 
-from __future__ import annotations
-
 import json
 import tracemalloc
 from collections.abc import Callable

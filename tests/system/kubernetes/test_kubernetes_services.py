@@ -6,8 +6,6 @@
 Uses the double only: a real cluster keeps slices in step with pods, and has no faults on demand.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

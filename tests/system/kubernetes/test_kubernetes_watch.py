@@ -5,8 +5,6 @@
 
 Uses the double only: a real cluster cannot be made to end a watch or compact a version on demand."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import socket

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Watching a Kubernetes source whose API server misbehaves."""
 
-from __future__ import annotations
-
 import json
 import socket
 import time

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One watch for several topologies of one process."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from urllib.parse import quote
 

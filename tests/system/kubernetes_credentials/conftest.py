@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Fixtures for the credential tests: an API double with one pod per namespace, and a clean environment."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

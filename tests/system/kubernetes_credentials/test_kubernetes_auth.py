@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Connecting and authenticating to an API server. Uses the double: each test needs its own server or credentials."""
 
-from __future__ import annotations
-
 import base64
 import json
 import shutil

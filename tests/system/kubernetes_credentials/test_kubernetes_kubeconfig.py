@@ -6,8 +6,6 @@
 Uses the double, whose responses were observed on a real 1.36 API server.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import ssl

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Topologies in one process share a connection for their lists, and the token of a credential plugin."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -37,7 +35,7 @@ pytestmark = [
     pytest.mark.double("a real cluster has no faults on demand, and does not expose its connections"),
     pytest.mark.filterwarnings("ignore:Unverified HTTPS"),
 ]
-Connections = list[asyncio.Transport]
+type Connections = list[asyncio.Transport]
 
 
 @pytest.fixture

@@ -6,14 +6,12 @@
 Uses the double, whose responses were observed on a real 1.36 API server.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket
 import ssl
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Mapping
 from pathlib import Path
 
 import pytest
@@ -36,7 +34,7 @@ pytestmark = pytest.mark.double("each test has tokens and rights of its own")
 
 
 @contextlib.contextmanager
-def server_requiring_client_certificate(authority: CertificateAuthority) -> Iterator[str]:
+def server_requiring_client_certificate(authority: CertificateAuthority) -> Generator[str]:
     """Run a TLS server that rejects connections without a valid client certificate, and yield its URL."""
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=str(authority.certificate))
     context.load_cert_chain(authority.issue("127.0.0.1"))

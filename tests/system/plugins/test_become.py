@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which settings make the collection's steps on the controller use ``become``. Every use of it fails here."""
 
-from __future__ import annotations
-
 import json
 import re
 

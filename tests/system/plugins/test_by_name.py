@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the modules and the lookup find a topology by its name, in a play for servers that cannot be reached."""
 
-from __future__ import annotations
-
 import json
 import sys
 from typing import Any

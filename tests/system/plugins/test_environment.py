@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests which part of the keyword ``environment`` applies to a task that names a topology."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness.ansible.inventories import write

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the filter ``membership_plan`` with a real result of ``nodes_info``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.harness.ansible.command import Ansible, Run

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that no place which sets ``policy`` drops the limits of another place."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A test that every plugin reports a missing library with the command that installs it."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A module that runs as its own process, as on a bastion, keeps secrets out of the system log and its result."""
 
-from __future__ import annotations
-
 import json
 import sys
 import syslog

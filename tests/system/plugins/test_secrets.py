@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The cookie, the Kubernetes token and the gossip secret never appear in output, files or command lines."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os
 import threading
 import uuid
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -106,7 +104,7 @@ class Scenario:
             assert not [path for path, content in left.items() if needle in content], f"the {name} was left behind"
 
     @contextmanager
-    def watched_processes(self) -> Iterator[None]:
+    def watched_processes(self) -> Generator[None]:
         """Assert that no command line on this machine contains a secret while the block runs."""
         over = threading.Event()
         seen: set[bytes] = set()
@@ -230,5 +228,5 @@ def _command_lines() -> Iterator[bytes]:
         if name.isdecimal():
             try:
                 yield Path(f"/proc/{name}/cmdline").read_bytes()
-            except (FileNotFoundError, ProcessLookupError):
+            except FileNotFoundError, ProcessLookupError:
                 continue

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs ``membership`` with ``wait_timeout`` in a user's play, on real Erlang nodes and etcd members."""
 
-from __future__ import annotations
-
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
@@ -45,7 +43,7 @@ def _dns(nodes: Sequence[Beam], server: Any, **options: Any) -> dict[str, Any]:
 
 
 @contextmanager
-def _while_waiting(ansible: Ansible, work: Callable[[], object]) -> Iterator[None]:
+def _while_waiting(ansible: Ansible, work: Callable[[], object]) -> Generator[None]:
     """Call ``work`` shortly after a run has stored its state, so that the task has to repeat that run."""
 
     def read_times() -> set[int]:

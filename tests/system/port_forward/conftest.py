@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Fixtures for the port-forward tests: an API double with one pod, reset after each test."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

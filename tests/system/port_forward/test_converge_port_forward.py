@@ -6,8 +6,6 @@
 The pods are network namespaces with no route to the namespace in which the tests and the driver run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real nodes with the names that charts and operators give them, reached directly and through port-forwards."""
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Iterator, Sequence
@@ -47,7 +45,7 @@ class Pods:
 
     def name_hosts(self, *hosts: str) -> dict[str, str]:
         """Give each host an address, and return the addresses."""
-        self.hosts = dict(zip(hosts, loopback_addresses(len(hosts))))
+        self.hosts = dict(zip(hosts, loopback_addresses(len(hosts)), strict=True))
         lines = [f'{{host, {{{address.replace(".", ",")}}}, ["{host}"]}}.' for host, address in self.hosts.items()]
         self._inetrc.write_text("\n".join(["{lookup, [file]}.", *lines, ""]))
         return self.hosts

@@ -7,8 +7,6 @@ Uses the double; the first test checks it against the kubernetes client's own po
 test_converge_port_forward.py uses real nodes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The error for a closed port names the transport ``port_forward`` only where it could help."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How port-forwards reach the API server: its address, TLS, credentials and proxies."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Generator
 from pathlib import Path
 from typing import Any
 
@@ -145,7 +143,7 @@ def test_missing_kubeconfig_is_reported(api: KubeDouble, tmp_path: Path) -> None
 
 
 @contextlib.contextmanager
-def proxy(directory: Path, *arguments: str) -> Iterator[str]:
+def proxy(directory: Path, *arguments: str) -> Generator[str]:
     port_file = directory / "port"
     command = [sys.executable, "-m", "proxy", "--hostname", "127.0.0.1", "--port", "0", "--port-file", str(port_file)]
     process = subprocess.Popen(

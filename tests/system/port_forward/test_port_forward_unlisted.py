@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Port-forwards to members that discovery does not list."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of the rabbitmq driver on real nodes: joins, removals, and the data that they must not lose."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rabbitmq driver's commands, pasted into a shell on nodes with TLS. ``TEST_KHEPRI=1`` covers Khepri's advice."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
@@ -27,7 +25,7 @@ from tests.harness.waiting import scaled, wait_until
 
 pytestmark = pytest.mark.long
 
-Heal = Callable[..., dict[str, Any]]
+type Heal = Callable[..., dict[str, Any]]
 
 
 @pytest.fixture(scope="module")

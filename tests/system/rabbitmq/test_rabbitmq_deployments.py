@@ -7,14 +7,12 @@ definitions at boot, and replaced servers.
 Nodes are slow to boot and to join, so the tests of a class share their nodes and run in the order of the file.
 """
 
-from __future__ import annotations
-
 import select
 import socket
 import socketserver
 import threading
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -67,7 +65,7 @@ def wait_until_whole(nodes: Sequence[Rabbit], state: Path, **options: Any) -> No
 
 
 @contextmanager
-def forwarded_port(node: Rabbit) -> Iterator[int]:
+def forwarded_port(node: Rabbit) -> Generator[int]:
     """Yield another port on the node's address that leads to its distribution port, like a published container port."""
 
     class Forward(socketserver.BaseRequestHandler):

@@ -7,8 +7,6 @@ With its next change, the cluster may write its metadata to such a node. The nod
 has no queue replicas.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of the rabbitmq driver with frozen, partitioned or wrong nodes, and with killed or concurrent runs."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import ExitStack

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Replaces brokers that still run, also while an operator works on the cluster, and on an untested release."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

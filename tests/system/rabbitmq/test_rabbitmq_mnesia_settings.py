@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real RabbitMQ 3 nodes with mirrored queues, partition handling and RAM nodes, which Khepri does not have."""
 
-from __future__ import annotations
-
 import json
 from contextlib import ExitStack
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Removes and replaces brokers that the source no longer lists."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The maintenance of real RabbitMQ nodes that have a quorum queue, a stream and a classic queue."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real RabbitMQ nodes whose settings, policies or plugins make a join, a removal or a stop harmful."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

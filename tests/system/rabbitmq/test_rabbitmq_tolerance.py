@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Kills as many brokers at once as a run says that the cluster tolerates. ``TEST_KHEPRI=1`` covers Khepri."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

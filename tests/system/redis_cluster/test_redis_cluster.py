@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``redis_cluster`` on real servers: creating, growing and shrinking a cluster under a writing client."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness.etcd_runs import refusals

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``redis_cluster`` on real servers: TLS, ACL users, kinds of addresses, and mistakes in the options."""
 
-from __future__ import annotations
-
 import re
 import socket
 import threading
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -96,7 +94,9 @@ def test_standalone_and_sentinel_servers_are_reported_as_not_cluster_nodes() -> 
             wrong = [standalone.name, f"{address}:26379", f"{cluster[0].address}:16379"]
             result = cluster.heal([*cluster[1:], *wrong], LIVE)
         reasons = [result["unreachable_nodes"][name] for name in wrong]
-        assert all(fact in why for fact, why in zip(("cluster mode", "Sentinel", "bus port"), reasons)), reasons
+        assert all(fact in why for fact, why in zip(("cluster mode", "Sentinel", "bus port"), reasons, strict=False)), (
+            reasons
+        )
         assert (result["changed"], len(cluster[0].slots)) == (False, 5461)
         assert "remove driver_config.tls" in cluster.heal(cluster, tls={}, timeout=2)["msg"]
 
@@ -141,7 +141,7 @@ def test_cluster_is_managed_even_if_announced_and_discovered_addresses_differ() 
 
 
 @contextmanager
-def impostor(address: str, reply: bytes) -> Iterator[str]:
+def impostor(address: str, reply: bytes) -> Generator[str]:
     """Serve a port that answers everything with the same bytes."""
     with socket.create_server((address, 6379)) as server:
 

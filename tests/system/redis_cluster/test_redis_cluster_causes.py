@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The findings for Redis nodes that lost their nodes.conf or are listed wrongly, and the advice that they give."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Sequence

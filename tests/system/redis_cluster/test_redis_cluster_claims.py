@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a run says about real Redis servers is true: after timeouts and power losses, of clones, and of full servers."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import shutil
@@ -141,14 +139,14 @@ def test_restart_that_stops_the_replicas_first_loses_no_write_if_the_primaries_a
         primaries, replicas = cluster[:3], cluster[3:]
         deleted = [keys_in_slots(node.slots[:100], 101) for node in primaries]
         written = [keys_in_slots(node.slots[100:], 100) for node in primaries]
-        for node, old in zip(primaries, deleted):
+        for node, old in zip(primaries, deleted, strict=False):
             node.pipeline([("SET", key, key) for key in old])
         cluster.wait_replicated()
         for node in cluster:
             wait_until(lambda one=node: not one.number("aof_rewrite_in_progress"), PATIENCE, "the append-only file")
         for node in replicas:
             node.kill()
-        for node, old, new in zip(primaries, deleted, written):
+        for node, old, new in zip(primaries, deleted, written, strict=False):
             node.pipeline([*(("DEL", key) for key in old), *(("SET", key, key) for key in new)])
         for node in primaries:
             node.kill()
@@ -156,7 +154,7 @@ def test_restart_that_stops_the_replicas_first_loses_no_write_if_the_primaries_a
             node.address = next(cluster.addresses)
             node.start()
         wait_until(
-            lambda: all("fail?" in node.flags_of(one) for node, one in zip(replicas, primaries)),
+            lambda: all("fail?" in node.flags_of(one) for node, one in zip(replicas, primaries, strict=False)),
             PATIENCE,
             "the nodes to miss each other",
         )
@@ -269,7 +267,7 @@ def test_printed_commands_work_in_a_shell_on_a_cluster_with_tls_and_a_login(tmp_
             for node, peer in itertools.product(chain, cluster):
                 node.call("CLUSTER", "MEET", peer.address, peer.port)
             cluster.wait_listed(cluster)
-            for node, upstream in zip(chain, (chain[1], target)):
+            for node, upstream in zip(chain, (chain[1], target), strict=False):
                 node.call("CLUSTER", "REPLICATE", upstream.id)
                 wait_healthy(cluster)
             follow_advice(cluster.status(), 1)  # CLUSTER REPLICATE

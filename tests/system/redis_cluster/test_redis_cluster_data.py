@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Slot migrations on real servers lose no data while clients write, and report the keys that they do lose."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """States that Redis does not leave by itself: old ids, misdirected replicas, and joins that stopped halfway."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 
@@ -121,7 +119,7 @@ def move_all_pods(cluster: Cluster) -> None:
         node.options["cluster-replica-no-failover"] = "yes"
     for node in cluster:
         node.start()
-    for primary, replica in zip(primaries, replicas):
+    for primary, replica in zip(primaries, replicas, strict=False):
         wait_until(lambda a=replica, b=primary: "fail?" in a.flags_of(b), PATIENCE, "the replica to miss its primary")
     for replica in replicas:
         replica.configure(cluster_node_timeout=NODE_TIMEOUT * 1000)

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keys that lie on a primary which does not own their slot, and the ordinary situations that look the same."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Maintenance of Redis nodes that share a machine, and of nodes that return without their data."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 
 import pytest

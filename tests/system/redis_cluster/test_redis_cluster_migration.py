@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``redis_cluster`` on real servers whose settings or keys could make a slot migration fail."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import time

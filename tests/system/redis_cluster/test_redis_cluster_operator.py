@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A run respects what a person has done with redis-cli, and a person can follow a run's advice."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

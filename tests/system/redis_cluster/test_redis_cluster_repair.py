@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``redis_cluster`` on real servers: lost disks, new addresses, uncovered slots and maintenance."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 
@@ -126,7 +124,7 @@ def test_cluster_is_reconnected_after_all_pods_get_new_addresses() -> None:
         addresses = [cluster[1].address, *(next(cluster.addresses) for _node in cluster[1:])]
         # The replica of cluster[1] copies the wrong pod, and Valkey could promote it before it syncs again.
         cluster[4].options["cluster-replica-no-failover"] = "yes"
-        for node, address in zip(cluster, addresses):
+        for node, address in zip(cluster, addresses, strict=False):
             node.address = address
             node.start()
         result = cluster.heal(pods())

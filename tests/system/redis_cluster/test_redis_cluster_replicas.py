@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``redis_cluster`` on real servers: which replicas count, and when one may take over from its primary."""
 
-from __future__ import annotations
-
 import re
 import threading
 

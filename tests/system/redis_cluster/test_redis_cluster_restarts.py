@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A soak of full restarts at new addresses, while a client writes and deletes, and the figure "failures tolerated"."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import random

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A new shard whose two servers share a host, and the swap of replicas that the run prints."""
 
-from __future__ import annotations
-
 import re
 import time
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the example alerts and dashboard use existing metrics and are valid for Prometheus."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

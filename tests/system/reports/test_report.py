@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the status page and the metrics of real runs, checked with a real browser and with promtool."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -31,7 +29,7 @@ MEMBERSHIP = "selfheal.cluster.membership"
 REPORT = "selfheal.cluster.report_files"
 TABLE = "selfheal.cluster.playbook_step"
 
-Open = Callable[..., Page]
+type Open = Callable[..., Page]
 
 pytestmark = pytest.mark.long
 
@@ -80,7 +78,7 @@ def _write_result(run: Run) -> dict[str, Any]:
 
 def _statuses(shown: Page) -> dict[str, str]:
     badges = shown.texts(".topology .badge")
-    return dict(zip(shown.texts("h2 .name"), (badge[1:] for badge in badges)))
+    return dict(zip(shown.texts("h2 .name"), (badge[1:] for badge in badges), strict=False))
 
 
 def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(

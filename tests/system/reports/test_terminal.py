@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the playbooks print little for healthy topologies, and report each problem once."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The playbook ``rolling`` and the module ``maintenance`` on real etcd and Erlang nodes, as the guide shows them."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Rolling restarts over SSH, with the inventories and roles that users have, from a controller without sudo."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex
@@ -67,7 +65,7 @@ def etcd() -> Iterator[tuple[Site, Members]]:
     ):
         hosts = [
             f"master-{number}.example.test ansible_host={ssh} ip={member.address}"
-            for number, (ssh, member) in enumerate(zip(site.ssh_addresses, members), start=1)
+            for number, (ssh, member) in enumerate(zip(site.ssh_addresses, members, strict=False), start=1)
         ]
         site.write("hosts", "\n".join(["[etcd]", *hosts, "[all:vars]", "ansible_become=true"]))
         site.write("app.cluster.yml", GUIDE["app.cluster.yml"].replace("10.0.2.", "10.64.0."))
@@ -181,7 +179,7 @@ def test_machines_with_two_redis_nodes_reboot_once_and_only_as_replicas() -> Non
     ):
         hosts = {
             f"cache{number}": {"ansible_host": ssh, "private_ip": address}
-            for number, (ssh, address) in enumerate(zip(site.ssh_addresses, net.addresses))
+            for number, (ssh, address) in enumerate(zip(site.ssh_addresses, net.addresses, strict=True))
         }
         site.write("hosts", yaml.safe_dump({"redis": {"hosts": hosts}}))
         site.write("ansible.cfg", f"{SLOW_POLLING}[privilege_escalation]\nbecome = true")
@@ -200,7 +198,7 @@ def test_machines_with_two_redis_nodes_reboot_once_and_only_as_replicas() -> Non
         site.write("none.yml", "[{ansible.builtin.meta: noop}]")
         options = ("-i", "instances", "--check", "-e", "rolling_tasks=none.yml rolling_hosts=instances")
         pairs = column(site.ansible.playbook(*ROLLING, *options).ok().stdout, "HOST")
-        assert pairs == {node.name: host for node, host in zip(cluster, instances)}
+        assert pairs == {node.name: host for node, host in zip(cluster, instances, strict=True)}
         with Writer(cluster, interval=0.05) as writer:
             options = ("-e", "rolling_tasks=reboot.yml rolling_unit=machine rolling_skip=cache2")
             run = site.ansible.playbook(*ROLLING, *options).ok()

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tasks that return before the member has stopped, and the harmless tasks that look the same, on real servers."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
@@ -39,7 +37,7 @@ SHORT_WAIT = ("-e", "rolling_wait_timeout=2")
 
 
 @contextmanager
-def delayed(log: list[str]) -> Iterator[Callable[[str, Callable[[], object]], None]]:
+def delayed(log: list[str]) -> Generator[Callable[[str, Callable[[], object]], None]]:
     """Yield a function that returns at once and restarts a member later, as ``systemctl restart --no-block`` does."""
     with ThreadPoolExecutor(1) as pool:  # a server dies with the thread that started it
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Two of four real etcd voters run on one machine, under different names. The source lists only one of the two."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that an interrupted run stops promptly, starts no new change, reports it, and leaves no process behind."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal
@@ -45,7 +43,7 @@ def deliver_sigterm(pid: int) -> None:
     def is_delivered() -> bool:
         try:
             pending = re.search(r"^ShdPnd:\s*(\w+)", Path(f"/proc/{pid}/status").read_text(), re.MULTILINE)
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             return True
         return not (pending and int(pending[1], 16) & 1 << (signal.SIGTERM - 1) and is_alive(pid))
 

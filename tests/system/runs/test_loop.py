@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A loop on real nodes heals faults as they occur, and reports each event immediately."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A loop reacts between its full checks. The interval is an hour, so only a trigger can start a round."""
 
-from __future__ import annotations
-
 import re
 import socket
 from pathlib import Path

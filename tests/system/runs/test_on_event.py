@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests on real nodes that single runs deliver each event to the hook ``on_event``."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests on real nodes that a loop runs the hook ``on_event`` at once, beside its rounds."""
 
-from __future__ import annotations
-
 import json
 import signal
 from contextlib import ExitStack, suppress

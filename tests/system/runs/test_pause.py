@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The playbook ``pause`` in a project with staging and production, through edits and damage, on real nodes."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

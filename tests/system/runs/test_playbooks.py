@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the collection's playbooks, run by their fully qualified names."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the role ``converge`` on localhost."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

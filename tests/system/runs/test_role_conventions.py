@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that Ansible's keywords and error output work for the role ``converge`` as they do for any other role."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests on real nodes that each hook runs once per event, even if something else fails."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

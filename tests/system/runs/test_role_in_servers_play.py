@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests the role ``converge`` in a play for the cluster's servers, which cannot be reached here."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

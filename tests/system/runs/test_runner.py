@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the runner handles all topologies in one process without one affecting another."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The state that runs share, on real nodes: the prune limit and the pause playbook."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the behaviour of the role ``schedule``'s units under a running systemd."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Callable, Iterator
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -127,7 +126,7 @@ def test_systemd_timer_heals_the_cluster_every_few_seconds(schedule: Role, host:
     assert_heals(host, nodes)
     wait(host, lambda: len(runs(host)) > 3, "some runs")
     times = runs(host)
-    assert all(before[1] <= after[0] for before, after in zip(times, times[1:])), times
+    assert all(before[1] <= after[0] for before, after in pairwise(times)), times
     assert "connected 2" in service_log(host)
     wait(host, lambda: host.exists(CREDENTIAL), "a run")
     assert "selfheal.timer" in host.ok("systemctl", "list-timers", "selfheal.timer")

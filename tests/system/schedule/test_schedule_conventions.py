@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that Ansible's keywords work for the role ``schedule`` as they do for any other role."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests what the installation of a schedule says about hooks."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

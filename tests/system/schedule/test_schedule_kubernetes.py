@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the Kubernetes objects that the role ``schedule`` applies and removes. They need a real API server."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

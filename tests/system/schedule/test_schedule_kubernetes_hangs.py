@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that a pod of the role ``schedule`` shows a run that hangs, and ends it. The kubelet is simulated."""
 
-from __future__ import annotations
-
 import os
 import signal
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -27,7 +25,7 @@ COOKIE = {"driver_config": {"cookie_file": "/run/selfheal/secrets/COOKIE"}}
 
 
 @contextmanager
-def running_pod(home: Path, topologies: dict[str, Any], **options: Any) -> Iterator[Container]:
+def running_pod(home: Path, topologies: dict[str, Any], **options: Any) -> Generator[Container]:
     schedule = Schedule(Ansible(home), secrets={"COOKIE": "a-long-cookie"}, **options)
     schedule.topologies(topologies)
     manifests = schedule.rendered()
@@ -83,7 +81,7 @@ def test_loops_in_their_own_tasks_decide_readiness_too(tmp_path_factory) -> None
         def await_causes(*starts: str) -> None:
             def has_causes() -> bool:
                 lines = sorted((loop.probe("readiness") or "").splitlines())
-                return len(lines) == len(starts) and all(map(str.startswith, lines, starts))
+                return len(lines) == len(starts) and all(map(str.startswith, lines, starts, strict=False))
 
             loop.until(has_causes, 90, f"the probe to show {starts}")
 

@@ -6,9 +6,7 @@
 The API double acts as the API server, and grants only the permissions of the rendered Role.
 """
 
-from __future__ import annotations
-
-from collections.abc import Iterator
+from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
@@ -37,7 +35,7 @@ def ansible(tmp_path_factory: pytest.TempPathFactory) -> Ansible:
 
 
 @contextmanager
-def pods(nodes: list[Beam]) -> Iterator[KubeDouble]:
+def pods(nodes: list[Beam]) -> Generator[KubeDouble]:
     with kube_api() as api:
         for index, node in enumerate(nodes):
             api.add_pod(f"app-{index}", node.address, labels={"app": "app"})

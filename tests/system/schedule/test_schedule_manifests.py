@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the Kubernetes manifests that the role ``schedule`` renders as files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

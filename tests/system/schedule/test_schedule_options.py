@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the role ``schedule`` rejects invalid options and says how to fix them."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any
@@ -90,7 +88,7 @@ def test_invalid_option_is_rejected_before_anything_is_written(tmp_path: Path, b
         errors, run = refusals(
             schedule, [{"schedule_backend": backend_under_test, **case} for case, _wanted in backend_cases]
         )
-        for (case, wanted), words in zip(backend_cases, errors):
+        for (case, wanted), words in zip(backend_cases, errors, strict=False):
             assert wanted in words, f"{case}: {words}"
             assert words != "-", case
         assert schedule.host.written() == before

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A schedule obeys a pause. Otherwise, the pause or the installation fails."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A schedule runs a copy of the user's project, after a trial."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -6,8 +6,6 @@
 It fails if a run removes a member that the users still want, or if a schedule with the newest commit stays behind.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The role ``schedule`` installs the files that the strategies ``inventory`` and ``command`` read."""
 
-from __future__ import annotations
-
 import base64
 import json
 from pathlib import Path

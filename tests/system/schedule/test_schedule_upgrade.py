@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the porting guide and the install page from the last major release, and back."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

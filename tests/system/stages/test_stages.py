@@ -6,11 +6,9 @@
 Each test runs all faults of one driver on one set of real servers, in a network namespace that has only loopback.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any
@@ -39,7 +37,7 @@ RESET = "reject with tcp reset"
 SHORT = 3
 """The driver's timeout while packets are dropped. No other fault waits for a timeout."""
 
-Entry = dict[str, Any]
+type Entry = dict[str, Any]
 
 
 class Subject:
@@ -147,7 +145,7 @@ def set_hosts(node: Beam, hosts: Mapping[str, Sequence[Beam]]) -> None:
 
 
 @contextmanager
-def named_nodes(driver: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[Beam]]:
+def named_nodes(driver: str, monkeypatch: pytest.MonkeyPatch) -> Generator[list[Beam]]:
     """Start two nodes that are named after hosts, and that resolve names only in their own hosts tables."""
 
     def start(address: str, port: int, home: Path) -> Any:
@@ -171,7 +169,7 @@ def named_nodes(driver: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[B
 
 
 @contextmanager
-def wrong_hosts(nodes: Sequence[Beam], leads_to_itself: bool) -> Iterator[None]:
+def wrong_hosts(nodes: Sequence[Beam], leads_to_itself: bool) -> Generator[None]:
     """Remove the other node from each hosts table, or give it the node's own address there."""
     for node, other in (nodes, nodes[::-1]):
         set_hosts(node, {other.address: [], node.address: nodes if leads_to_itself else [node]})
@@ -181,7 +179,7 @@ def wrong_hosts(nodes: Sequence[Beam], leads_to_itself: bool) -> Iterator[None]:
 
 
 @contextmanager
-def own_cookie(node: Beam, other: Beam) -> Iterator[None]:
+def own_cookie(node: Beam, other: Beam) -> Generator[None]:
     node.eval(f"erlang:set_cookie('{other.name}', another)")
     yield
     node.eval(f"erlang:set_cookie('{other.name}', erlang:get_cookie())")

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Someone hears of it if the start page's project stops healing, or if its hook cannot work."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

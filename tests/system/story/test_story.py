@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The start page's project behaves the same in every place. tests/guides has the place that needs Kubernetes."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

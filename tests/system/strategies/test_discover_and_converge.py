@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """End to end: the converge playbook makes real nodes follow a changing source."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

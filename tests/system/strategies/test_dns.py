@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategies ``dns`` and ``kubernetes_dns`` against a real nameserver whose zone changes."""
 
-from __future__ import annotations
-
 import ipaddress
 import time
 from collections.abc import Iterator, Mapping

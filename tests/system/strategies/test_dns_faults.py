@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A failing nameserver never gives a complete discovery, so it can never cause members to be removed."""
 
-from __future__ import annotations
-
 import io
 import struct
 from collections.abc import Mapping
@@ -77,7 +75,7 @@ def test_faulty_dns_response_fails_the_discovery_and_the_cause_is_reported(
         timeout = SHORT_TIMEOUT if fault is faults.silence else timeout_of(fault)
         found = read({**ns.config, "tcp": tcp, "timeout": timeout}, strategy)
     assert (found.status, found.nodes) == (FAILED, ())
-    for rdtype, text in zip(["SRV"] if strategy == "dns_srv" else ["A", "AAAA"], found.reasons):
+    for rdtype, text in zip(["SRV"] if strategy == "dns_srv" else ["A", "AAAA"], found.reasons, strict=False):
         assert text.startswith(f"DNS query {APP} {rdtype}: nameserver {ns.spec}: ")
         assert reason in text
     assert {transport for transport, _name, _rdtype in ns.queries} >= {"tcp" if tcp else "udp"}

@@ -6,11 +6,9 @@
 Only the nodes can resolve their names, through an inetrc file, so the controller must use the addresses from DNS.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -43,7 +41,7 @@ def pod_name(address: str) -> str:
 
 
 @contextmanager
-def pods(names: Mapping[str, str], **options: Any) -> Iterator[list[Beam]]:
+def pods(names: Mapping[str, str], **options: Any) -> Generator[list[Beam]]:
     """Start a node for each name, on the name's address. The nodes resolve only each other's names."""
 
     def start(home: Path) -> Iterator[Beam]:
@@ -130,7 +128,10 @@ def test_advised_template_works_with_a_basename_pattern() -> None:
 )
 def test_wrong_or_changed_template_removes_no_member(strategy: str, old: str) -> None:
     hosts = [*map(pod_name, ADDRESSES[:2]), old.replace("<dashed_ip>", "127-0-8-3").replace("<ip>", ADDRESSES[2])]
-    with nameserver() as ns, pods({f"app@{host}": at for host, at in zip(hosts, ADDRESSES)}, pop=False) as nodes:
+    with (
+        nameserver() as ns,
+        pods({f"app@{host}": at for host, at in zip(hosts, ADDRESSES, strict=True)}, pop=False) as nodes,
+    ):
         join(nodes)
         publish(ns, ADDRESSES)
         for template, misnamed in ((POD_NAMES, nodes[2:]), (old, nodes[:2]), ("<ip>", [])):
@@ -153,10 +154,10 @@ def test_wrong_or_changed_template_removes_no_member(strategy: str, old: str) ->
 )
 def test_target_without_a_name_of_its_own_removes_no_member(template: str, target: str, problem: str) -> None:
     hosts = [*(map(pod_name, ADDRESSES[:2]) if template == POD_NAMES else ("app-0.a.test", "app-1.a.test")), target]
-    with nameserver() as ns, pods({f"app@{host}": at for host, at in zip(hosts, ADDRESSES)}) as nodes:
+    with nameserver() as ns, pods({f"app@{host}": at for host, at in zip(hosts, ADDRESSES, strict=True)}) as nodes:
         join(nodes)
         targets = ["app-0.a.test", "app-1.a.test", target]
-        for name, address in zip(targets, ADDRESSES):
+        for name, address in zip(targets, ADDRESSES, strict=False):
             if name.endswith(".test"):
                 ns.set_addresses(name, [address])
         ns.replace(SERVICE, SRV=[f"0 50 {PORT} {name}." for name in targets])

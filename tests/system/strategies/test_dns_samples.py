@@ -6,8 +6,6 @@
 Simulates whole loops and a day of single runs in virtual time, with the real reconciler and planner.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategies ``dns_srv`` and ``kubernetes_dns_srv`` against a real nameserver."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``erlang_hosts`` with real epmds and nodes, and Erlang itself as the reference parser of the file."""
 
-from __future__ import annotations
-
 import os
 import socket
 from contextlib import ExitStack

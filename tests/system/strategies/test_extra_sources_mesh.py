@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One mesh from several sources, with real Erlang nodes and a real nameserver."""
 
-from __future__ import annotations
-
 import json
 import time
 

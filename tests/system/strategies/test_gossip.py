@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``gossip`` on one machine: real nodes whose heartbeats are multicast on loopback."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import sys

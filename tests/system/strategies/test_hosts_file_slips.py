@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The strategy ``inventory`` with hosts files that the real ``ansible-inventory`` misreads."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

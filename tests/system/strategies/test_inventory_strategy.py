@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The strategy ``inventory`` with the real ``ansible-inventory``: any doubt makes the discovery partial or failed."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

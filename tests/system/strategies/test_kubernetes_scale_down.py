@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The manual's way to scale down a StatefulSet loses no data, with each driver that it names."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A source that lists a huge name, or too many nodes, is refused quickly and with a short message."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

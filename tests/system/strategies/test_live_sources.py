@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The strategies ``inventory`` and ``command`` with real Erlang nodes and etcd, and in every plugin that discovers."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

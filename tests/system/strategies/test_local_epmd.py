@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``local_epmd`` with a real epmd and real nodes."""
 
-from __future__ import annotations
-
 import socket
 from contextlib import ExitStack
 

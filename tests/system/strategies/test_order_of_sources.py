@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A new order of a topology's sources keeps its pause."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Nodes with ports, on real etcd members and real Erlang nodes."""
 
-from __future__ import annotations
-
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -27,7 +25,7 @@ from tests.harness.waiting import wait_until
 
 
 @contextmanager
-def srv(service: str, targets: Sequence[tuple[str, int | None]], **config: Any) -> Iterator[dict[str, Any]]:
+def srv(service: str, targets: Sequence[tuple[str, int | None]], **config: Any) -> Generator[dict[str, Any]]:
     """The options of a topology whose SRV records have these addresses as their targets, with these ports."""
     texts = [f"0 0 {port} {address}." for address, port in targets]
     with faulty_nameserver(records({"SRV": texts})) as server:

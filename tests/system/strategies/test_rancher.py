@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``rancher`` against its metadata service over HTTP, and with real nodes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

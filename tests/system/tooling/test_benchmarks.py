@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of the benchmarks' statistics and output, and a smoke test of each benchmark."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Every code block of the manual has a static check, or a test that declares it with the mark ``runs``."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

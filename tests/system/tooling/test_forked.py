@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the harness's forked Ansible commands behave like normally started ones."""
 
-from __future__ import annotations
-
 import sys
 import uuid
 import zipfile

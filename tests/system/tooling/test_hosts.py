@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of Erlang nodes on separate hosts (network namespaces), each with its own epmd, including a partition."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from typing import Any
 

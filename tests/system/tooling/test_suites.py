@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The table of suites leaves no test out, and a run of suites reports every failure."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The result keys and events that the manual shows exist in the code."""
 
-from __future__ import annotations
-
 import re
 from typing import get_args, get_type_hints, is_typeddict
 

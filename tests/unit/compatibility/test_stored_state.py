@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The state that an earlier release has stored opens whole. tests/state has the same test for a ConfigMap."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the collection's version, and for the version of ansible-core that it needs."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

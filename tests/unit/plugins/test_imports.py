@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that a run loads only the code that it uses. Ansible compiles each imported file again in every run."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The troubleshooting page explains every verdict, discovery status and code, and quotes only real messages."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

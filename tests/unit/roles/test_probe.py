@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for ``probe.sh``, which gathers facts about a host for the role ``schedule``."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An ansible-rulebook event source that reports the nodes that appear in or disappear from a topology's source."""
 
-from __future__ import annotations
-
 DOCUMENTATION = r"""
 ---
 short_description: Report nodes that join and leave the desired membership of clusters

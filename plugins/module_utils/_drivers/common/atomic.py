@@ -7,19 +7,15 @@ A run is interrupted by cancelling :meth:`Driver.perform`. Steps that have start
 step starts. A second interruption cancels the running steps immediately.
 """
 
-from __future__ import annotations
-
 import asyncio
-from typing import Awaitable, Callable, Iterable, TypeVar
+from collections.abc import Awaitable, Callable, Iterable
 
 from ..._model.outcomes import Outcome
 from ..._model.plan import Action
 from ..base import OutcomeCallback
 
-T = TypeVar("T")
 
-
-async def run_uninterrupted(part: Callable[[], Awaitable[T]]) -> T:
+async def run_uninterrupted[T](part: Callable[[], Awaitable[T]]) -> T:
     """Run a coroutine to completion even if the caller is cancelled, and raise the cancellation afterwards."""
     task = asyncio.ensure_future(part())
     try:
@@ -40,7 +36,7 @@ async def perform_action_and_report_outcome(
     await run_uninterrupted(apply_change_and_report)
 
 
-async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
+async def run_concurrently[T](parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
     """Run coroutines concurrently. If the caller is cancelled, cancel them all and wait for them to end."""
     tasks = [asyncio.ensure_future(part()) for part in parts]
     try:

@@ -8,13 +8,12 @@ peer looks like a removed member, except that a removed member is never ahead of
 majority that was removed.
 """
 
-from __future__ import annotations
-
-from typing import Callable, NamedTuple, Optional
+from collections.abc import Callable
+from typing import NamedTuple
 
 from ..._model.member_table import quorum_size
 from ..._model.names import abbreviate_names
-from .member_lists import ClusterSnapshot, MemberReport, R
+from .member_lists import ClusterSnapshot, MemberReport
 
 
 class Fork(NamedTuple):
@@ -24,7 +23,7 @@ class Fork(NamedTuple):
     message: str = ""
 
 
-def find_fork(snapshot: ClusterSnapshot[R], position_of: Callable[[R], Optional[int]], unit: str) -> Fork:
+def find_fork[R: MemberReport](snapshot: ClusterSnapshot[R], position_of: Callable[[R], int | None], unit: str) -> Fork:
     """Return the sign that the members are a fork of the cluster that a desired node belongs to.
 
     :param position_of: returns how much data a node has applied, or None if that is unknown.

@@ -7,11 +7,10 @@ A desired node that responds is matched to a member by the id that the node repo
 its address. A match by address can prevent the removal of a member, but never causes a removal.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache, partial
-from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional, Sequence, TypeVar
+from typing import NamedTuple
 
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import try_parse_endpoint
@@ -69,8 +68,8 @@ class MemberReport:
     members: tuple[Member, ...]
     proven: bool = False
     cluster: str = ""
-    leader: Optional[str] = None
-    connected: Optional[AbstractSet[str]] = None
+    leader: str | None = None
+    connected: Set[str] | None = None
     blank: bool = False
     details: MemberDetails = MemberDetails()  # noqa: RUF009 - it is immutable
     peer_ip: str = ""
@@ -105,8 +104,8 @@ class PortsAndHostsForMatching(NamedTuple):
     ``hosts``: further host names or addresses that the node's URLs in the member list may contain.
     """
 
-    client: Optional[int]
-    peer: Optional[int]
+    client: int | None
+    peer: int | None
     unqueried: frozenset[tuple[str, int]] = frozenset()
     hosts: frozenset[str] = frozenset()
 
@@ -114,11 +113,10 @@ class PortsAndHostsForMatching(NamedTuple):
 _NO_PORTS = PortsAndHostsForMatching(None, None)
 _endpoint = lru_cache(maxsize=4096)(try_parse_endpoint)
 """A cached URL parser. Each observation compares the same few URLs many times."""
-R = TypeVar("R", bound=MemberReport)
 
 
 @dataclass(frozen=True)
-class ClusterSnapshot(Generic[R]):
+class ClusterSnapshot[R: MemberReport]:
     """The data collected in one observation of a cluster, from which the member table is built.
 
     ``main``: the report that is trusted for the cluster's member list.
@@ -142,10 +140,10 @@ class ClusterSnapshot(Generic[R]):
     reports: Mapping[str, R]
     others: Mapping[str, R] = field(default_factory=dict)
     foreign_nodes: Mapping[str, R] = field(default_factory=dict)
-    silent: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
-    addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
-    connected: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
-    lost: AbstractSet[str] = frozenset()
+    silent: Mapping[str, Set[str]] = field(default_factory=dict)
+    addresses: Mapping[str, Set[str]] = field(default_factory=dict)
+    connected: Mapping[str, Set[str]] = field(default_factory=dict)
+    lost: Set[str] = frozenset()
     ports: Mapping[str, PortsAndHostsForMatching] = field(default_factory=dict)
     refusing: Mapping[str, Node] = field(default_factory=dict)
     listed_as: Mapping[str, str] = field(default_factory=dict)
@@ -268,7 +266,7 @@ class ClusterSnapshot(Generic[R]):
     def ports_and_hosts_for_matching(self, node: str) -> PortsAndHostsForMatching:
         return self.ports.get(node, _NO_PORTS)
 
-    def build_member_table(self, system: str, desired: AbstractSet[str], needs_leader: bool = True) -> MemberTable:
+    def build_member_table(self, system: str, desired: Set[str], needs_leader: bool = True) -> MemberTable:
         """Build the member table.
 
         :param desired: the nodes that are to be members.
@@ -312,7 +310,7 @@ class ClusterSnapshot(Generic[R]):
         names, observation = {*table.by_name, *joining}, Observation({}, member_table=table)
         return group_by_machine(identify_members(names, list(desired.values()), observation), resolved)
 
-    def _table_entry(self, member: Member, desired: AbstractSet[str]) -> MemberEntry:
+    def _table_entry(self, member: Member, desired: Set[str]) -> MemberEntry:
         endpoints = (url.rpartition("://")[2] for url in (*member.peers, *member.clients))
         return MemberEntry(
             self.member_names_by_id[member.id],
@@ -344,7 +342,7 @@ class ClusterSnapshot(Generic[R]):
         lost_by = [member_id for member_id in credible & voters if member.id not in self.connected[member_id]]
         return DEAD if 2 * len(lost_by) > len(voters) else SILENT
 
-    def _find_possible_desired_alias(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
+    def _find_possible_desired_alias(self, member: Member, desired: Set[str]) -> str | None:
         """Return the name of an unresponsive desired node that might be the same server as this undesired member.
 
         The node might be the member if both have the same address, or if the address of either is unknown.
@@ -405,7 +403,7 @@ class ClusterSnapshot(Generic[R]):
             node for node, addresses in self.silent.items() if not places.isdisjoint(map(normalize_host, addresses))
         ]
 
-    def _member_details(self, member: Member, leader: Optional[str]) -> MemberDetails:
+    def _member_details(self, member: Member, leader: str | None) -> MemberDetails:
         report = self.responding_reports.get(member.id)
         details = report.details if report else MemberDetails()
         newest = (
@@ -432,7 +430,7 @@ class ClusterSnapshot(Generic[R]):
         return ""
 
 
-def choose_trusted_report(reports: Iterable[R]) -> Optional[R]:
+def choose_trusted_report[R: MemberReport](reports: Iterable[R]) -> R | None:
     """Choose which node's report to trust for the cluster's member list.
 
     If the nodes belong to several clusters, the cluster with the most voters is chosen. Within that cluster, a report

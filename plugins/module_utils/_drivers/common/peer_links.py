@@ -7,11 +7,10 @@ The driver tests the members' peer ports itself, but only at the IP addresses at
 Another address may belong to a network that only the members can reach, so a failure there would prove nothing.
 """
 
-from __future__ import annotations
-
 import asyncio
-from datetime import datetime, timezone
-from typing import AbstractSet, Mapping, NamedTuple, Optional, Sequence, Tuple
+from collections.abc import Mapping, Sequence, Set
+from datetime import UTC, datetime
+from typing import NamedTuple
 
 from ..._io.port_probe import Certificate, PortProbe, probe_port
 from ..._io.tls import matches_host
@@ -19,9 +18,9 @@ from ..._model.addresses import canonical_ip
 from ..._model.endpoints import Endpoint
 from ..._model.findings import Code, Finding
 
-Addresses = Mapping[str, AbstractSet[str]]
+type Addresses = Mapping[str, Set[str]]
 """The IP addresses of each host name, empty if the name does not resolve."""
-_Place = Tuple[str, int]
+type _Place = tuple[str, int]
 
 _OPEN_PORT = "open the port between the members"
 _SEEN_FROM_HERE = {
@@ -44,7 +43,7 @@ class PeerPort(NamedTuple):
 
     endpoint: Endpoint
     reached_at: str
-    is_tls: Optional[bool] = None
+    is_tls: bool | None = None
     may_get_handshake: bool = True
 
 
@@ -59,7 +58,7 @@ class DownLink(NamedTuple):
     observer: str
     target: str
     endpoint: Endpoint
-    is_tls: Optional[bool]
+    is_tls: bool | None
     is_tried: bool = True
     needs_cause: bool = False
 
@@ -76,7 +75,7 @@ class PeerLinks(NamedTuple):
     """The links between members. ``up``: the pairs of observer and target whose link works. ``ports``: by name."""
 
     down: Sequence[DownLink]
-    up: AbstractSet[tuple[str, str]]
+    up: Set[tuple[str, str]]
     ports: Mapping[str, PeerPort]
     tls: PeerTls
 
@@ -95,7 +94,7 @@ class PeerLinkTester:
         diagnosis = _Diagnosis(links, addresses, self._probes)
         untested = {place: name for place, name in diagnosis.places.items() if place not in self._probes}
         probes = (probe_port(*place, links.ports[name].may_get_handshake) for place, name in untested.items())
-        self._probes.update(zip(untested, await asyncio.gather(*probes)))
+        self._probes.update(zip(untested, await asyncio.gather(*probes), strict=True))
         return tuple(
             sorted(filter(None, map(diagnosis.describe, links.down)), key=lambda one: (one.observer, one.nodes))
         )
@@ -117,7 +116,7 @@ class _Diagnosis:
         endpoints += [(link.target, link.endpoint) for link in self._links.down]
         return {place: name for name, endpoint in endpoints if (place := self._find_place(name, endpoint))}
 
-    def describe(self, link: DownLink) -> Optional[Finding]:
+    def describe(self, link: DownLink) -> Finding | None:
         probe = self._find_probe(link.target, link.endpoint)
         found = self._compare_protocols(link, probe) or self._check_port(link, probe) or self._check_tls(link, probe)
         if not found and link.needs_cause:
@@ -127,20 +126,20 @@ class _Diagnosis:
         evidence = f"{link.observer} {fact} {link.target} at {link.endpoint.host_and_port}"
         return Finding(found.cause, found.code, found.remedy, (evidence,), (link.target,), link.observer)
 
-    def _find_place(self, name: str, endpoint: Endpoint) -> Optional[_Place]:
+    def _find_place(self, name: str, endpoint: Endpoint) -> _Place | None:
         reached_at, hosts = self._links.ports[name].reached_at, (endpoint.host, *self._addresses.get(endpoint.host, ()))
         is_same = reached_at and canonical_ip(reached_at) in map(canonical_ip, hosts)
         return (reached_at, endpoint.port) if is_same and endpoint.port else None
 
-    def _find_probe(self, name: str, endpoint: Optional[Endpoint] = None) -> Optional[PortProbe]:
+    def _find_probe(self, name: str, endpoint: Endpoint | None = None) -> PortProbe | None:
         place = name in self._links.ports and self._find_place(name, endpoint or self._links.ports[name].endpoint)
         return self._probes[place] if place else None
 
-    def _find_certificate(self, name: str) -> Optional[Certificate]:
+    def _find_certificate(self, name: str) -> Certificate | None:
         probe = self._find_probe(name)
         return probe.certificate if probe else None
 
-    def _compare_protocols(self, link: DownLink, probe: Optional[PortProbe]) -> Optional[Finding]:
+    def _compare_protocols(self, link: DownLink, probe: PortProbe | None) -> Finding | None:
         is_tls = self._links.ports[link.target].is_tls
         is_tls = probe.is_tls if probe and is_tls is None else is_tls
         if None in (is_tls, link.is_tls) or is_tls == link.is_tls:
@@ -149,7 +148,7 @@ class _Diagnosis:
         cause = f"the connection is made {how} TLS, and the port {port} TLS"
         return Finding(cause, Code.TLS_FAILED, self._links.tls.use_on_both)
 
-    def _check_port(self, link: DownLink, probe: Optional[PortProbe]) -> Optional[Finding]:
+    def _check_port(self, link: DownLink, probe: PortProbe | None) -> Finding | None:
         if not probe or probe.failure not in _SEEN_FROM_HERE or self._is_reached_by_others(link):
             return None
         others = {name: one for name in self._links.ports if name != link.target and (one := self._find_probe(name))}
@@ -163,13 +162,13 @@ class _Diagnosis:
     def _is_reached_by_others(self, link: DownLink) -> bool:
         return link.target in self._reached and link.endpoint == self._links.ports[link.target].endpoint
 
-    def _check_tls(self, link: DownLink, probe: Optional[PortProbe]) -> Optional[Finding]:
+    def _check_tls(self, link: DownLink, probe: PortProbe | None) -> Finding | None:
         own, other = self._find_certificate(link.observer), probe.certificate if probe else None
         # Members that generate their own certificates do not verify them.
         if not other or (other.is_self_signed and (not own or own.is_self_signed)):
             return None
         for name, one in ((link.target, other), (link.observer, own)):
-            if one and one.expires < datetime.now(timezone.utc):
+            if one and one.expires < datetime.now(UTC):
                 cause = f"the peer certificate of {name} expired on {one.expires:%Y-%m-%d}"
                 return Finding(cause, Code.TLS_FAILED, "renew that certificate")
         host = link.endpoint.host
@@ -195,7 +194,7 @@ class _Diagnosis:
         )
         return any(first.intersection(pair) and second.intersection(pair) for pair in self._links.up)
 
-    def _list_suspects(self, link: DownLink, probe: Optional[PortProbe]) -> Finding:
+    def _list_suspects(self, link: DownLink, probe: PortProbe | None) -> Finding:
         host, cause = link.endpoint.host, ""
         works_in_reverse = (link.target, link.observer) in self._links.up
         uses_tls = link.is_tls or (link.is_tls is None and probe and probe.is_tls)

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Polls a cluster until a condition holds or a timeout expires."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Awaitable, Callable
+from collections.abc import Awaitable, Callable
 
 from ..._model.observation import Observation
 

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option ``driver_config.tls``, and the TLS context built from it. Messages never show the content of a key."""
 
-from __future__ import annotations
-
 import ssl
-from typing import Any, Mapping, NoReturn, Optional
+from collections.abc import Mapping
+from typing import Any, NoReturn
 
 from ..._io.tls import TlsSettings
 from ..._model.errors import OptionError
@@ -26,7 +25,7 @@ _MAX_BYTES = 4 * 1024 * 1024
 _PRIVATE_KEY = "PRIVATE KEY-----"
 
 
-def load_tls(driver_config: Mapping[str, Any]) -> Optional[TlsSettings]:
+def load_tls(driver_config: Mapping[str, Any]) -> TlsSettings | None:
     """Build the TLS settings of a driver, or return None if ``tls`` is unset.
 
     :raises OptionError: a file is missing, unreadable or invalid, or the key does not match the certificate.
@@ -68,7 +67,7 @@ def _read_certificates(options: Mapping[str, Any], key: str) -> str:
     text = _read_file(options, key)
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text)
-    except (ssl.SSLError, ValueError):
+    except ssl.SSLError, ValueError:
         raise _tls_option_error(key, f"{options[key]!r} contains no valid certificate in PEM form") from None
     return text
 

@@ -7,11 +7,10 @@ The return values of ejabberd's functions are not taken as proof of success. A n
 and copies the cluster's database.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, Mapping, Optional, Sequence
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc, CallTimeout, ConnectionLost
@@ -164,7 +163,7 @@ class NodeRemover:
                 report,
             )
             return
-        reasons: dict[Action, Optional[str]] = {}
+        reasons: dict[Action, str | None] = {}
 
         async def remove_node(action: Action) -> None:
             reasons[action] = await self._request_node_removal(action)
@@ -178,7 +177,7 @@ class NodeRemover:
 
         await run_with_protected_final_step(remove_nodes, verify_and_report)
 
-    async def _verify_removals(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> FailureCauses:
+    async def _verify_removals(self, reasons: Mapping[Action, str | None], staying: Sequence[Node]) -> FailureCauses:
         """Check that the remaining members no longer list the removed nodes.
 
         :param reasons: the error message of each removal call that was made, or None for a call without an error.
@@ -208,7 +207,7 @@ class NodeRemover:
 
         await poll_until(are_all_nodes_forgotten, _FORGET_TIMEOUT)
 
-    async def _request_node_removal(self, action: Action) -> Optional[str]:
+    async def _request_node_removal(self, action: Action) -> str | None:
         try:
             if action.observer == action.node:
                 return parse_leave_error(await self._members.call_member(action.node, eval_call(_LEAVE, {})))
@@ -225,7 +224,7 @@ def _is_connection_error(answer: Any) -> bool:
     return _leading_atoms(answer)[:2] == ["error", "no_ping"]
 
 
-def parse_join_error(answer: Any) -> Optional[str]:
+def parse_join_error(answer: Any) -> str | None:
     """Return the error message for the reply to a join call, or None if the reply reports no error."""
     if answer == _NOT_ALONE:
         return "nothing was done: the node has joined other nodes, holds data, or is still loading its Mnesia tables"
@@ -257,7 +256,7 @@ def build_forget_node_call(node: str) -> RemoteCall:
     return RemoteCall("mnesia", "del_table_copy", [Atom("schema"), Atom(node)])
 
 
-def parse_forget_error(answer: Any) -> Optional[str]:
+def parse_forget_error(answer: Any) -> str | None:
     return (
         None
         if answer == ("atomic", "ok")

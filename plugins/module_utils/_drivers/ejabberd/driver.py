@@ -6,9 +6,7 @@
 The driver connects to them as a hidden node over the Erlang distribution protocol. Nodes join one at a time.
 """
 
-from __future__ import annotations
-
-from typing import Sequence
+from collections.abc import Sequence
 
 from ..._model.nodes import Node
 from ..._model.options import Topology

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the query that reads an ejabberd node's list of cluster members, and parses the reply. No I/O."""
 
-from __future__ import annotations
-
-from typing import Any, Sequence
+from collections.abc import Sequence
+from typing import Any
 
 from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection

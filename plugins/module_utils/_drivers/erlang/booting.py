@@ -7,11 +7,9 @@ Some libraries, such as Cachex's Jump and Mod routers, read ``nodes(connected)``
 result for good. An application that waits for its first link starts them just when the driver would be connected.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from typing import Awaitable, Callable, Optional, Sequence
 
 from ..._erldist.calls import CallResult, RemoteCall
 from ..._erldist.connection import NodeConnection
@@ -100,7 +98,7 @@ class BootingNode:
         self.closed = False
         self.peers: frozenset[str] = frozenset()
         self._direct, self._reopen, self._find_relays = connection, reopen, find_relays
-        self._relay: Optional[NodeConnection] = None
+        self._relay: NodeConnection | None = None
         self._loop = asyncio.get_running_loop()
         self._opening = asyncio.Lock()
         self._direct_calls = 0
@@ -158,12 +156,12 @@ class BootingNode:
     def _is_quiet(self) -> bool:
         return self._loop.time() < self._quiet_until
 
-    async def _call_through_peer(self, calls: Sequence[RemoteCall], timeout: float) -> Optional[list[CallResult]]:
+    async def _call_through_peer(self, calls: Sequence[RemoteCall], timeout: float) -> list[CallResult] | None:
         """Return the results, or None if no peer can make the calls."""
         relays = self._find_relays(self)
         if self._relay not in relays:
             linked = await asyncio.gather(*map(self._is_linked_to, relays))
-            self._relay = next((relay for relay, is_linked in zip(relays, linked) if is_linked), None)
+            self._relay = next((relay for relay, is_linked in zip(relays, linked, strict=True) if is_linked), None)
         if self._relay:
             bindings = {"Node": Atom(self.name), "Milliseconds": int(timeout * 1000)}
             relayed = [eval_script_call(_RELAY, {**bindings, "Request": EncodedTerm(one.encoded)}) for one in calls]

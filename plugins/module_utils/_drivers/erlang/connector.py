@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Connects Erlang nodes in batches. If missing connections cannot be added directly, a node leaves and rejoins."""
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
-from typing import Any, Collection, Mapping, Optional, Sequence
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
@@ -76,7 +75,7 @@ _HAS_COME_UP = Pending("the node has come up since the plan was made", is_postpo
 class ErlangConnector:
     """``forced_out``: the nodes that have left for a rejoin, and that the run has not reported yet."""
 
-    def __init__(self, members: ErlangMembers, pruner: ErlangPruner, connect: Optional[CustomFunction]) -> None:
+    def __init__(self, members: ErlangMembers, pruner: ErlangPruner, connect: CustomFunction | None) -> None:
         self._members = members
         self._pruner = pruner
         self._connect = connect
@@ -158,15 +157,17 @@ class ErlangConnector:
         late = {action.node for action, problem in problems.items() if problem is _HAS_COME_UP}
         return {action: _HAS_COME_UP if one and action.node in late else one for action, one in problems.items()}
 
-    async def _unfence_nodes(self, names: Collection[str]) -> Mapping[str, Optional[str]]:
+    async def _unfence_nodes(self, names: Collection[str]) -> Mapping[str, str | None]:
         """Restore the original cookie on fenced (locked-out) nodes. Return each node's error message, or None."""
         fencing = self._members.fencing
         if not fencing:
             return {}
         fenced = sorted(fencing.fenced.intersection(names))
-        return dict(zip(fenced, await asyncio.gather(*(self._unfence_node(fencing, name) for name in fenced))))
+        return dict(
+            zip(fenced, await asyncio.gather(*(self._unfence_node(fencing, name) for name in fenced)), strict=True)
+        )
 
-    async def _unfence_node(self, fencing: FencedNodeOpener, name: str) -> Optional[str]:
+    async def _unfence_node(self, fencing: FencedNodeOpener, name: str) -> str | None:
         try:
             answer = await self._members.call_member(name, fencing.fence.build_unfence_call(name))
         except (UnreachableError, BadRpc) as error:
@@ -179,7 +180,7 @@ class ErlangConnector:
         fencing.fenced.discard(name)
         return None
 
-    async def _disconnect_before_rejoin(self, name: str, desired: Sequence[Node]) -> Optional[str]:
+    async def _disconnect_before_rejoin(self, name: str, desired: Sequence[Node]) -> str | None:
         """Disconnect a node so that it can rejoin. Do nothing if its missing connections have since been restored."""
         names = frozenset(node.name for node in desired)
         views = await self._members.read_views(desired, names)
@@ -236,12 +237,15 @@ class ErlangConnector:
                 f"{observer} returned an unexpected reply to {call.text}: expected a list with one result for each "
                 "node",
             )
-        problems = (self._why_connect_failed(answer, observer, action.node) for action, answer in zip(actions, answers))
-        return dict(zip(actions, await asyncio.gather(*problems)))
+        problems = (
+            self._why_connect_failed(answer, observer, action.node)
+            for action, answer in zip(actions, answers, strict=False)
+        )
+        return dict(zip(actions, await asyncio.gather(*problems), strict=True))
 
     async def _connect_with_one_call_per_node(self, observer: str, actions: Sequence[Action]) -> FailureCauses:
         results = await asyncio.gather(*(self._connect_node(observer, action.node) for action in actions))
-        return dict(zip(actions, results))
+        return dict(zip(actions, results, strict=True))
 
     async def _connect_node(self, observer: str, name: str) -> FailureCause:
         if not self._connect:
@@ -281,7 +285,7 @@ class ErlangConnector:
         # connect_node returns only false, so the member tests how far a connection gets.
         return self._blame_node_or_path(await explain_failed_link(self._members, observer, name), observer, name)
 
-    def _blame_node_or_path(self, failure: Optional[Failed], observer: str, name: str) -> Failed:
+    def _blame_node_or_path(self, failure: Failed | None, observer: str, name: str) -> Failed:
         """Return the finding for a failed connect, given the result of the test between the two nodes."""
         own_error = self._members.why_unreachable(name)
         # If the driver fails at the same stage, or has seen that the node is gone, the cause is not between the two.

@@ -7,10 +7,8 @@ The safe way to remove or reconnect a node depends on the members' kernel settin
 before it chooses its rules.
 """
 
-from __future__ import annotations
-
 import asyncio
-from typing import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from ..._model.harm import BrokenPath
 from ..._model.nodes import Node

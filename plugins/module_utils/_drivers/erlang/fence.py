@@ -11,12 +11,11 @@ The node keeps its former cookies in memory and restores them from there, so tha
 over the network. Restarting the node ends the fence.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import hmac
-from typing import Any, Optional, Sequence
+from collections.abc import Sequence
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.connection import NodeConnection
@@ -122,7 +121,7 @@ class Fence:
         return eval_call(_FENCE, {"Members": names, "New": Atom(self.derive_fenced_cookie(name))})
 
     @staticmethod
-    def describe_leave_failure(answer: Any) -> Optional[str]:
+    def describe_leave_failure(answer: Any) -> str | None:
         return (
             "the node was neither fenced nor disconnected: its cookies (one for each peer) could not all be "
             "changed, and changing only some of them would split the cluster"

@@ -8,11 +8,9 @@ Horde learns all members over the first link, and then drops those that are not 
 milliseconds between two links are enough for that, so Horde's listener on the node also waits for the last link.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Collection, Mapping, Sequence, Set
 from itertools import chain, filterfalse, product
-from typing import AbstractSet, Collection, Mapping, Optional, Sequence
 
 from ..._erldist.terms import Atom
 from ..._model.findings import Code
@@ -81,7 +79,7 @@ so a process of its own makes those calls.
 _ALLOWS = "{ok, Allowed} = net_kernel:allowed(), [Allowed =:= [] orelse lists:member(Peer, Allowed) || Peer <- Targets]"
 
 
-async def find_first_member(members: ErlangMembers, connects: Sequence[Action]) -> Optional[str]:
+async def find_first_member(members: ErlangMembers, connects: Sequence[Action]) -> str | None:
     """Return the node that the others join in turn if no node has a link yet. Without Horde, ``global`` is faster."""
     if not connects or any(view.peers for view in members.views.values()):
         return None
@@ -93,8 +91,8 @@ def find_links_of_joins(
     connects: Sequence[Action],
     views: Mapping[str, View],
     is_transitive: bool,
-    left_out: AbstractSet[str],
-    first_member: Optional[str] = None,
+    left_out: Set[str],
+    first_member: str | None = None,
 ) -> list[Pair]:
     """Return the links with which these connects bring lone nodes into a mesh. Each pair begins with a lone node.
 
@@ -118,7 +116,7 @@ def find_links_of_joins(
     return sorted((node, peer) for node, peer in links if peer in members or (peer in lone and node > peer))
 
 
-def select_finished(connects: Sequence[Action], linked: AbstractSet[Pair], views: Mapping[str, View]) -> set[Action]:
+def select_finished(connects: Sequence[Action], linked: Set[Pair], views: Mapping[str, View]) -> set[Action]:
     """Return the connects that these links have made. Any member can stand in for the one that links two islands."""
     joined = {node for node, peer in linked if peer not in views or views[peer].peers}
     return {

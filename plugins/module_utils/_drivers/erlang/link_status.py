@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Erlang code with which a member reports on its links: which peers are silent, and when a link is lost."""
 
-from __future__ import annotations
-
-from typing import Collection, Optional
+from collections.abc import Collection
 
 from ..._erldist.calls import NOTICE, RemoteCall
 from ..._erldist.terms import Atom, Pid
@@ -55,6 +53,6 @@ def build_call_to_ping_peers(peers: Collection[str], timeout: float) -> RemoteCa
     return eval_script_call(_PING_PEERS, {"Peers": list(map(Atom, peers)), "Milliseconds": int(timeout * 1000)})
 
 
-def build_call_to_report_lost_links(driver: Optional[Pid]) -> RemoteCall:
+def build_call_to_report_lost_links(driver: Pid | None) -> RemoteCall:
     """Build the call after which the member sends a notice to ``driver`` whenever it loses a link."""
     return eval_script_call(_REPORT_LOST_LINKS, {"Driver": driver, "Notice": NOTICE})

@@ -8,10 +8,8 @@ disconnects the member from all others. A failed handshake of the driver does no
 firewall. Nor does the driver's open connection rule it out. So a node makes the test.
 """
 
-from __future__ import annotations
-
+from collections.abc import Collection, Mapping, Sequence
 from itertools import filterfalse
-from typing import Collection, Mapping, Sequence
 
 from ..._model.findings import Code, Finding
 from ..._model.harm import BrokenPath

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the peer lists of Erlang nodes in a cluster whose membership is defined only by the nodes' connections."""
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Sequence, cast
+from typing import Any, cast
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.connection import NodeConnection
@@ -60,7 +59,7 @@ class ErlangMembers(BeamMembers):
     :param list_nodes: the custom function that lists peers, if any.
     """
 
-    def __init__(self, topology: Topology, list_nodes: Optional[CustomFunction]) -> None:
+    def __init__(self, topology: Topology, list_nodes: CustomFunction | None) -> None:
         self.fencing = FencedNodeOpener(topology) if topology.policy.fence else None
         self.mesh = ClusterKernelSettings()
         query = partial(PeersAndSettingsQuery, self.mesh, topology.driver_config, list_nodes)
@@ -71,14 +70,14 @@ class ErlangMembers(BeamMembers):
         self.working_paths: set[tuple[str, str]] = set()
         self.leaving: set[str] = set()
         self.logged_in: set[str] = set()
-        self._boot_timer: Optional[asyncio.TimerHandle] = None
+        self._boot_timer: asyncio.TimerHandle | None = None
         self._earlier_failures: Mapping[str, Unreachable] = {}
         self._has_own_links = list_nodes is None
         self._uptimes: Mapping[str, float] = {}
-        self._retries: Optional[NodeRetries] = None
+        self._retries: NodeRetries | None = None
         self._may_skip = False
         self._skipped: frozenset[str] = frozenset()
-        self._member_tests: dict[str, tuple[float, Optional[Failed]]] = {}
+        self._member_tests: dict[str, tuple[float, Failed | None]] = {}
         self._last_attempts: dict[str, asyncio.Future[None]] = {}
 
     @property
@@ -137,7 +136,7 @@ class ErlangMembers(BeamMembers):
         await pings.ping(names, self.views)
         return pings.answering
 
-    async def why_member_cannot_reach(self, member: str, name: str) -> Optional[Failed]:
+    async def why_member_cannot_reach(self, member: str, name: str) -> Failed | None:
         """Return why a member cannot reach a node that the driver cannot reach, or None if it may be able to."""
         if name in self._member_tests:
             return self._member_tests[name][1]
@@ -169,7 +168,7 @@ class ErlangMembers(BeamMembers):
             self._retries.start(node, why)
 
     async def read_incarnations(self, nodes: Sequence[Node]) -> Mapping[str, str]:
-        async def read(node: Node) -> Optional[str]:
+        async def read(node: Node) -> str | None:
             try:
                 connection = await self._opener.open(self._fill_in_node_address_and_port(node), ())
             except UnreachableError as error:
@@ -179,7 +178,7 @@ class ErlangMembers(BeamMembers):
             is_removed = self.fencing and node.name in self.fencing.fenced
             return None if is_removed else str(connection.creation)
 
-        found = zip(nodes, await asyncio.gather(*map(read, nodes)))
+        found = zip(nodes, await asyncio.gather(*map(read, nodes)), strict=False)
         return {node.name: one for node, one in found if one is not None}
 
     def mark_unreachable(self, name: str, error: UnreachableError) -> None:
@@ -229,17 +228,17 @@ class ErlangMembers(BeamMembers):
         answers = await asyncio.gather(*(self._try_call(name, HAS_HORDE) for name in views))
         return {
             name: replace(view, fragile="Horde") if answer == "true" else view
-            for (name, view), answer in zip(views.items(), answers)
+            for (name, view), answer in zip(views.items(), answers, strict=True)
         }
 
-    async def _read_peer_list_or_mark_unreachable(self, node: Node) -> Optional[View]:
+    async def _read_peer_list_or_mark_unreachable(self, node: Node) -> View | None:
         """In a loop, do not wait for a node that has closed its connection. Its address is often gone with it."""
         read = super()._read_peer_list_or_mark_unreachable(node)
         if not self._retries or node.name not in self._connections or self.is_responding(node.name):
             return await read
         try:
             return await asyncio.wait_for(read, _RECONNECT_TIMEOUT)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             self.mark_unreachable(node.name, ConnectionLost(evidence=f"{node.name} closed the connection"))
             return None
 
@@ -264,7 +263,7 @@ class ErlangMembers(BeamMembers):
             connection.on_change = self._retries.changed.set
         return view
 
-    def _get_booting(self, name: str) -> Optional[BootingNode]:
+    def _get_booting(self, name: str) -> BootingNode | None:
         connection: object = self._connections.get(name)
         return connection if isinstance(connection, BootingNode) and not connection.closed else None
 
@@ -280,7 +279,7 @@ class ErlangMembers(BeamMembers):
         opening = self._opener.open(self._fill_in_node_address_and_port(node), ())
         try:
             return await asyncio.wait_for(opening, _REOPEN_TIMEOUT if self._retries else None)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             raise ConnectionLost(evidence=f"{node.name} stopped responding while it was booting") from None
 
     def _find_relays(self, booting: BootingNode) -> Sequence[NodeConnection]:
@@ -299,7 +298,7 @@ class ErlangMembers(BeamMembers):
         is_open = self.is_responding(name)
         return is_open and self._retries is not None and self._connections[name].on_change == self._retries.changed.set
 
-    async def _query_beside_rounds(self, node: Node) -> Optional[Unreachable]:
+    async def _query_beside_rounds(self, node: Node) -> Unreachable | None:
         """Query a node. If that fails, also have a member test it, so that no round has to wait for that test."""
         try:
             await self.read_peer_list_closing_on_error(node)
@@ -316,13 +315,13 @@ class ErlangMembers(BeamMembers):
             self._member_tests[node.name] = now, failure
         return replace(why, is_down=True) if failure else why
 
-    async def _test_from_member(self, member: str, name: str) -> Optional[Failed]:
+    async def _test_from_member(self, member: str, name: str) -> Failed | None:
         failure = await explain_failed_link(self, member, name)
         return failure if failure and failure.code in _PROOFS_OF_NO_PATH else None
 
     async def _read_uptimes(self, names: Sequence[str]) -> Mapping[str, float]:
         answers = await asyncio.gather(*(self._try_call(name, READ_UPTIME) for name in names))
-        return {name: seconds for name, seconds in zip(names, answers) if isinstance(seconds, int)}
+        return {name: seconds for name, seconds in zip(names, answers, strict=True) if isinstance(seconds, int)}
 
     async def _try_call(self, name: str, call: RemoteCall) -> Any:
         with suppress(UnreachableError, BadRpc):

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Converts an option of the form ``[module, function, args]`` (an MFA) from YAML to Erlang terms."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, Optional, Sequence
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
@@ -34,7 +33,7 @@ class CustomFunction:
         return error.reason
 
 
-def parse_mfa(option: str, value: Optional[Sequence[Any]]) -> Optional[CustomFunction]:
+def parse_mfa(option: str, value: Sequence[Any] | None) -> CustomFunction | None:
     """Parse the custom function in an option, or return None if the option is not set.
 
     :raises OptionError: the value is not ``[module, function, args]``, or an argument cannot be converted.

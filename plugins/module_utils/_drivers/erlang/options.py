@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options and capabilities of the driver ``erlang``."""
 
-from __future__ import annotations
-
-from typing import Sequence
+from collections.abc import Sequence
 
 from ..._model.errors import OptionError
 from ..._model.options import CALLS, FENCE, DriverOptions, Option

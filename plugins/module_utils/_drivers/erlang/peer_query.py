@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The query that reads an Erlang node's peers, and the kernel settings that the nodes have reported."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Mapping, Optional, Sequence
+from typing import Any
 
 from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection
@@ -54,7 +53,7 @@ class PeersAndSettingsQuery(PeerListQuery):
         self,
         mesh: ClusterKernelSettings,
         config: Mapping[str, Any],
-        list_nodes: Optional[CustomFunction],
+        list_nodes: CustomFunction | None,
         desired: frozenset[str],
     ) -> None:
         self.desired = desired
@@ -106,7 +105,7 @@ class PeersAndSettingsQuery(PeerListQuery):
 
     async def _read_member_table_report(
         self, connection: NodeConnection, state: MemberState
-    ) -> Optional[EmbeddedDatabaseReport]:
+    ) -> EmbeddedDatabaseReport | None:
         if not state.may_have_table:
             return None
         call = build_call_to_read_member_table(self._server_timeout, self._mesh_only)

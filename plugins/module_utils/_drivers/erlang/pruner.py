@@ -10,11 +10,9 @@ isolates the calling member too, and a disconnect on all members at once splits 
 wait until Erlang's ``global`` server has synchronised, then call ``global:disconnect()`` once on the leaving node.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
-from typing import Iterable, Mapping, Optional, Sequence
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
@@ -46,7 +44,7 @@ _DISCONNECT_NODE = ExportFun(Atom("erlang"), Atom("disconnect_node"), 1)
 
 
 class ErlangPruner:
-    def __init__(self, members: ErlangMembers, disconnect: Optional[CustomFunction]) -> None:
+    def __init__(self, members: ErlangMembers, disconnect: CustomFunction | None) -> None:
         self._members = members
         self._disconnect = disconnect
 
@@ -91,17 +89,17 @@ class ErlangPruner:
         }
         report_action_outcomes(problems, report)
 
-    async def _make_nodes_leave(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, Optional[str]]:
+    async def _make_nodes_leave(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, str | None]:
         members = [node.name for node in staying]
         if self._members.fencing:
             calls = [self._fence_and_disconnect_node(self._members.fencing, name, members) for name in names]
         else:
             calls = [self.disconnect_from_all_peers(name) for name in names]
-        return dict(zip(names, await asyncio.gather(*calls)))
+        return dict(zip(names, await asyncio.gather(*calls), strict=True))
 
     async def _fence_and_disconnect_node(
         self, fencing: FencedNodeOpener, name: str, members: Sequence[str]
-    ) -> Optional[str]:
+    ) -> str | None:
         fence = fencing.fence
         try:
             answer = await self._members.call_member(name, fence.build_leave_call(name, members))
@@ -112,7 +110,7 @@ class ErlangPruner:
             fencing.fenced.add(name)
         return await self.disconnect_from_all_peers(name) if is_global_disconnect_unsupported(answer) else problem
 
-    async def disconnect_from_all_peers(self, name: str) -> Optional[str]:
+    async def disconnect_from_all_peers(self, name: str) -> str | None:
         """Make a node disconnect from all its peers at once. Return an error message, or None on success."""
         try:
             await self._members.call_member(name, _LEAVE)
@@ -124,7 +122,7 @@ class ErlangPruner:
             return await self._disconnect_on_older_otp(name)
         return None
 
-    async def _disconnect_on_older_otp(self, name: str) -> Optional[str]:
+    async def _disconnect_on_older_otp(self, name: str) -> str | None:
         """Disconnect a node that lacks ``global:disconnect`` (before OTP 25.1), suspending ``global`` meanwhile."""
         try:
             try:
@@ -141,7 +139,7 @@ class ErlangPruner:
     async def _has_no_peers(self, name: str) -> bool:
         return not await self._members.call_member(name, _NODES)
 
-    async def _make_all_members_disconnect_nodes(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
+    async def _make_all_members_disconnect_nodes(self, actions: Sequence[Action]) -> Mapping[str, str | None]:
         """Make the members disconnect the nodes, and return the errors by node.
 
         A call without an error does not prove success; the caller must check the members' peer lists.
@@ -154,9 +152,7 @@ class ErlangPruner:
         )
         return {name: reason for reasons in results for name, reason in reasons.items() if reason}
 
-    async def _make_member_disconnect_nodes(
-        self, observer: str, actions: Sequence[Action]
-    ) -> Mapping[str, Optional[str]]:
+    async def _make_member_disconnect_nodes(self, observer: str, actions: Sequence[Action]) -> Mapping[str, str | None]:
         names = [action.node for action in actions]
         if self._disconnect:
             reasons = await asyncio.gather(
@@ -165,11 +161,11 @@ class ErlangPruner:
                     for name in names
                 )
             )
-            return dict(zip(names, reasons))
+            return dict(zip(names, reasons, strict=True))
         call = RemoteCall("lists", "foreach", [_DISCONNECT_NODE, [Atom(name) for name in names]])
         return dict.fromkeys(names, await self._call_member_and_return_error(observer, call))
 
-    async def _call_member_and_return_error(self, observer: str, call: RemoteCall) -> Optional[str]:
+    async def _call_member_and_return_error(self, observer: str, call: RemoteCall) -> str | None:
         try:
             await self._members.call_member(observer, call)
         except UnreachableError as error:

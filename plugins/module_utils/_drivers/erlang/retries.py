@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Queries the listed nodes that do not respond beside the rounds of a loop, so that they delay no other node's join."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Any, Awaitable, Callable, Collection, Mapping, NamedTuple, Optional
+from collections.abc import Awaitable, Callable, Collection, Mapping
+from typing import Any, NamedTuple
 
 from ..._io.request_guard import guard_requests, request_listener
 from ..._model.findings import NO_ANSWER_CODES, Code
@@ -33,7 +32,7 @@ class NodeRetries:
     :param query: queries a node, and returns why that failed, or None.
     """
 
-    def __init__(self, query: Callable[[Node], Awaitable[Optional[Unreachable]]], changed: asyncio.Event) -> None:
+    def __init__(self, query: Callable[[Node], Awaitable[Unreachable | None]], changed: asyncio.Event) -> None:
         self.changed = changed
         self._query = query
         self._retries: dict[str, _Retry] = {}
@@ -60,7 +59,7 @@ class NodeRetries:
         pending = {name: _NO_REPLY_YET for name, retry in self._retries.items() if not retry.task.done()}
         return {**pending, **self._failures}
 
-    def start(self, node: Node, failure: Optional[Unreachable] = None) -> None:
+    def start(self, node: Node, failure: Unreachable | None = None) -> None:
         """Begin to retry a node. ``failure`` is the outcome of an attempt that a round has just made."""
         if node.name not in self._retries:
             if failure:
@@ -106,7 +105,7 @@ class NodeRetries:
                 if not failure:
                     return
 
-    def _record_attempt(self, name: str, failure: Optional[Unreachable]) -> None:
+    def _record_attempt(self, name: str, failure: Unreachable | None) -> None:
         earlier = self._failures.pop(name, None)
         if failure:
             self._failures[name] = failure

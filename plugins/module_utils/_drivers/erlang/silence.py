@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the linked nodes that do not respond to their peers. That the driver gets no reply does not show this."""
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Set
 from dataclasses import replace
-from typing import AbstractSet, Any, Awaitable, Callable, Iterable, Mapping
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._model.observation import View
@@ -29,7 +28,7 @@ class PeerPings:
     :param were_silent: the silent nodes of the previous observation.
     """
 
-    def __init__(self, call: Callable[[str, RemoteCall], Awaitable[Any]], were_silent: AbstractSet[str]) -> None:
+    def __init__(self, call: Callable[[str, RemoteCall], Awaitable[Any]], were_silent: Set[str]) -> None:
         self.silent: set[str] = set()
         self.answering: set[str] = set()
         self.replaced: set[str] = set()
@@ -37,7 +36,7 @@ class PeerPings:
         self._were_silent = were_silent
 
     @property
-    def silent_to_all(self) -> AbstractSet[str]:
+    def silent_to_all(self) -> Set[str]:
         return self.silent - self.answering - self.replaced
 
     async def check_links(self, views: Mapping[str, View]) -> Mapping[str, View]:

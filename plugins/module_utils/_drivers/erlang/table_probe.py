@@ -8,10 +8,8 @@ table. Neither call loads code on the node or can block indefinitely. A node on 
 detected, because the other members list it in their schema.
 """
 
-from __future__ import annotations
-
 from functools import partial, reduce
-from typing import Any, Optional
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.terms import parse_node_names
@@ -107,7 +105,7 @@ def build_call_to_read_member_table(timeout: float, mesh_only: bool = False) -> 
     return eval_call(table, {"Milliseconds": int(timeout * 1000)})
 
 
-def parse_table_report(answer: Any) -> Optional[EmbeddedDatabaseReport]:
+def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
     """Parse a node's reply to the call that reads its member table.
 
     :raises UnreachableError: the answer is malformed.

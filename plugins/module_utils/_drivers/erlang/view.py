@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the query for an Erlang node's connections and kernel settings, and parses the reply. No I/O."""
 
-from __future__ import annotations
-
-from functools import lru_cache
-from typing import Any, Collection, NamedTuple, Optional
+from collections.abc import Collection
+from functools import cache
+from typing import Any, NamedTuple
 
 from ..._erldist.encoder import EncodedTerm, encode_nested_term
 from ..._erldist.terms import Atom, parse_node_names
@@ -69,7 +68,7 @@ _SYNCED = erlang_call(
 )
 
 
-@lru_cache(maxsize=None)
+@cache
 def _encoded_expression(with_global: bool) -> EncodedTerm:
     """Return the query's expression, which is large and the same for all topologies."""
     unsynced = erlang_operator("--", _VISIBLE, _SYNCED) if with_global else _VISIBLE
@@ -149,7 +148,7 @@ def peer_list_from_reported_connections(
     state: MemberState,
     desired: frozenset[str],
     own_name: str,
-    table: Optional[EmbeddedDatabaseReport],
+    table: EmbeddedDatabaseReport | None,
     busy: bool,
 ) -> View:
     """Build a member's view (its list of peers) from the connections that it reported.

@@ -6,8 +6,6 @@
 The file has the format of ``etcdctl snapshot save``: the database, followed by its SHA-256 digest.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hashlib

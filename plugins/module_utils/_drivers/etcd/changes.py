@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Changes etcd's member list, and classifies the errors of those changes."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Optional, Sequence, Union
+from collections.abc import Sequence
 
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
@@ -122,7 +120,7 @@ async def remove_member(members: EtcdMembers, step: MembershipChange, member: Me
     return Done()
 
 
-async def transfer_leadership(members: EtcdMembers, step: MembershipChange, successor: MemberEntry) -> Optional[Failed]:
+async def transfer_leadership(members: EtcdMembers, step: MembershipChange, successor: MemberEntry) -> Failed | None:
     """Make ``successor`` the leader. Return None once the old leader no longer leads.
 
     If the leader were removed instead, writes would stall for ``--election-timeout``, which can be 50 seconds.
@@ -138,7 +136,7 @@ async def transfer_leadership(members: EtcdMembers, step: MembershipChange, succ
     return None
 
 
-def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+def classify_error(error: Exception) -> Failed | RetryableRefusal | Unknown:
     """Decide from an error whether a change has failed, can be retried, or has an unknown outcome."""
     if isinstance(error, (NotConnectedError, NoQuorumError)):
         return Failed.from_finding(error.finding)
@@ -151,14 +149,14 @@ def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]
     return RetryableRefusal(reason) if error.code == UNAVAILABLE else Failed(reason)
 
 
-async def _read_status(gateway: Gateway, seconds: float) -> Union[Status, Failed]:
+async def _read_status(gateway: Gateway, seconds: float) -> Status | Failed:
     try:
         return await gateway.read_status(seconds)
     except UnreachableError as error:
         return Failed.from_finding(error.finding)
     except EtcdRefusedError as refused:
         return Failed(f"{gateway} refused the status request: {refused}", Code.REQUEST_REFUSED)
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         return Failed(f"the status of {gateway} is not a valid etcd reply", Code.BAD_REPLY)
 
 
@@ -174,7 +172,7 @@ async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:
     return True
 
 
-async def _is_peer_connected(members: EtcdMembers, via: Gateway, member: Member) -> Optional[bool]:
+async def _is_peer_connected(members: EtcdMembers, via: Gateway, member: Member) -> bool | None:
     """Return whether the member at ``via`` is connected to ``member``, or None if its metrics cannot be read."""
     peers = await members.read_connected_peer_ids(via)
     return None if peers is None else member.id in peers

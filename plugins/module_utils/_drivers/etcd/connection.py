@@ -3,15 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One HTTP or HTTPS connection to an etcd member, with a deadline on each request."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import http.client
 import select
 import socket
 import ssl
-from typing import Callable, Mapping, Optional, Sequence, TypeVar
+from collections.abc import Callable, Mapping, Sequence
 
 from ..._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
 from ..._io.net import build_connect_error, resolve_host
@@ -21,8 +19,6 @@ from ..._io.tls_failures import build_tls_error, find_tls_cause
 from ..._model.endpoints import Endpoint
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
-
-T = TypeVar("T")
 
 CONNECTION, ANSWER = "connection", "answer"
 """The phases in which a request can fail: while connecting, or while waiting for the reply."""
@@ -66,17 +62,17 @@ class Connection:
     :param names: further host names to accept in the member's certificate, besides ``host``.
     """
 
-    def __init__(self, host: str, port: int, tls: Optional[TlsSettings], names: Sequence[str] = ()) -> None:
+    def __init__(self, host: str, port: int, tls: TlsSettings | None, names: Sequence[str] = ()) -> None:
         self.host = host
         self.port = port
         self.names = names
         self.peer_ip = ""  # the IP address to which the connection was last opened
         self._tls = tls
         self._has_answered = False
-        self._open: Optional[tuple[HttpChannel, http.client.HTTPConnection]] = None
+        self._open: tuple[HttpChannel, http.client.HTTPConnection] | None = None
 
     async def request(
-        self, path: str, body: Optional[bytes], headers: Mapping[str, str], seconds: float
+        self, path: str, body: bytes | None, headers: Mapping[str, str], seconds: float
     ) -> tuple[int, bytes]:
         """Send a POST request, or a GET request if there is no body. Return the status and the body of the reply.
 
@@ -106,7 +102,7 @@ class Connection:
             self._open[0].close()
         self._open = None
 
-    async def _send_and_receive(
+    async def _send_and_receive[T](
         self, work: Callable[[http.client.HTTPConnection], T], seconds: float, idle: float
     ) -> T:
         now = asyncio.get_running_loop().time
@@ -174,7 +170,7 @@ class Connection:
             if mismatch:
                 raise NotConnectedError(evidence=f"{self}: {mismatch}", code=Code.TLS_FAILED)
 
-    def _run_and_convert_errors(
+    def _run_and_convert_errors[T](
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
     ) -> T:
         """Run a network operation, and convert socket and HTTP errors into this module's exceptions."""
@@ -206,7 +202,7 @@ class Connection:
         )
 
     def _read_reply(
-        self, client: http.client.HTTPConnection, path: str, body: Optional[bytes], headers: Mapping[str, str]
+        self, client: http.client.HTTPConnection, path: str, body: bytes | None, headers: Mapping[str, str]
     ) -> tuple[int, bytes]:
         client.request("GET" if body is None else "POST", path, body, headers)
         with client.getresponse() as response:
@@ -220,7 +216,7 @@ class Connection:
         return Endpoint(self.host, self.port).host_and_port
 
 
-def _is_closed(sock: Optional[socket.socket]) -> bool:
+def _is_closed(sock: socket.socket | None) -> bool:
     """Return True if the member has closed an idle connection, for example because it was restarted."""
     if not sock:
         return True
@@ -229,7 +225,7 @@ def _is_closed(sock: Optional[socket.socket]) -> bool:
     return bool(poll.poll(0))
 
 
-def _read_tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
+def _read_tls_alert(sock: socket.socket | None) -> ssl.SSLError | None:
     """Read the TLS alert with which a member rejects the client certificate. In TLS 1.3 it follows the handshake."""
     if isinstance(sock, ssl.SSLSocket):
         try:
@@ -238,7 +234,7 @@ def _read_tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
             pass
         except ssl.SSLError as alert:
             return alert
-        except (OSError, ValueError):
+        except OSError, ValueError:
             pass
     return None
 

@@ -7,10 +7,8 @@ A linearizable read never returns an older revision than an earlier read did, wh
 if a majority lost its disks and started a new cluster with the same IDs.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
-from typing import Awaitable, Callable, Mapping, Optional
 
 from ..._model.findings import Refusal
 from ..._model.member_table import DataRevision, MemberTable
@@ -21,7 +19,7 @@ from .replies import MemberStatus, Snapshot
 
 
 async def mark_diverged_members(
-    read_revision: Callable[[Node], Awaitable[Optional[int]]],
+    read_revision: Callable[[Node], Awaitable[int | None]],
     responding: Mapping[str, tuple[Node, MemberStatus]],
     known: int = 0,
 ) -> dict[str, MemberStatus]:
@@ -47,14 +45,14 @@ async def mark_diverged_members(
     return reports
 
 
-def read_highest_revision(snapshot: Snapshot, known: DataRevision) -> Optional[DataRevision]:
+def read_highest_revision(snapshot: Snapshot, known: DataRevision) -> DataRevision | None:
     """Return the revision of the members that have a quorum, and whether writes from before ``known`` are lost."""
     highest = max((one.revision for one in snapshot.responding_reports.values() if one.proven), default=0)
     seen = known._replace(number=0) if known.is_lost else DataRevision(known.cluster, highest, highest < known.number)
     return seen if highest else None
 
 
-def block_after_data_loss(table: MemberTable) -> Optional[Refusal]:
+def block_after_data_loss(table: MemberTable) -> Refusal | None:
     if not (table.revision and table.revision.is_lost):
         return None
     return Refusal(

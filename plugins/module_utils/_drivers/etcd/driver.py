@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The etcd driver: adds, promotes, updates and removes members through etcd's JSON gateway."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
+from collections.abc import Callable, Mapping, Sequence, Set
 from dataclasses import replace
-from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
 
 from ..._io.net import resolve_hosts
 from ..._model.errors import UnreachableError
@@ -75,12 +73,12 @@ class EtcdDriver(TableDriver[MemberStatus]):
         self._peer_ports = PeerPorts(config)
         self._topology = topology.name
         self._layout = MemberUrlGuesser(config)
-        self._http_ports: dict[Member, Optional[GrpcAndHttpPorts]] = {}
+        self._http_ports: dict[Member, GrpcAndHttpPorts | None] = {}
         self._awaited_learners: set[str] = set()
         self._stop_risks: tuple[StopRisk, ...] = ()
         folder = config["backup"]
         self._backup = BackupOptions(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
-        self._saved_at: Optional[float] = None
+        self._saved_at: float | None = None
         self.preparation = f"save a snapshot in {folder}" if folder else ""
 
     def start_run(self) -> None:
@@ -112,7 +110,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
                 return failure
         return await remove_member(self._etcd, step, step.member)
 
-    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+    def classify_change_error(self, error: Exception) -> Failed | RetryableRefusal | Unknown:
         return classify_error(error)
 
     def node_connection_id(self, node: Node) -> MemberEndpoint:
@@ -123,7 +121,11 @@ class EtcdDriver(TableDriver[MemberStatus]):
         snapshot = snapshot.with_reports(await reports)
         if not snapshot.is_fully_connected:
             gateways = [self._etcd.gateway_for_node(node) for node, _report in snapshot.responding.values()]
-            found = zip(snapshot.responding, await asyncio.gather(*map(self._etcd.read_connected_peer_ids, gateways)))
+            found = zip(
+                snapshot.responding,
+                await asyncio.gather(*map(self._etcd.read_connected_peer_ids, gateways)),
+                strict=True,
+            )
             snapshot = replace(snapshot, connected={one: peers for one, peers in found if peers is not None})
         return replace(snapshot, ports=await self._expected_ports_and_hosts(snapshot))
 
@@ -163,7 +165,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         return self._etcd.endpoints_from_member_list(member, desired)
 
-    def read_peer_links(self, snapshot: Snapshot) -> Optional[PeerLinks]:
+    def read_peer_links(self, snapshot: Snapshot) -> PeerLinks | None:
         return read_member_links(snapshot)
 
     def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
@@ -206,8 +208,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
                 for urls in [self._peer_urls_of_newcomer(node, table, reading.members)]
             )
         )
-        unreachable.update(zip((node.name for node in silent), found))
-        for entry, member in zip(table.entries, reading.members):
+        unreachable.update(zip((node.name for node in silent), found, strict=True))
+        for entry, member in zip(table.entries, reading.members, strict=False):
             why = unreachable.get(entry.name)
             if why and why.code == Code.UNRESPONSIVE and member.started:
                 unreachable[entry.name] = await self._explain_waiting_member(why, member, table, entry, cluster)
@@ -222,7 +224,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         # A new member starts with an empty data directory, and such a node may have the only copy of the data.
         survivors = {
             node.name: Refusal(why.reason, Reason.OTHER_CLUSTER)
-            for node, why in zip(silent, found)
+            for node, why in zip(silent, found, strict=True)
             if why.code == Code.FOREIGN_NODE
         }
         table = replace(table, entries=entries, unjoinable={**table.unjoinable, **survivors})
@@ -239,7 +241,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
             if name in table.missing and not why.silent and (why.phase == ANSWER or why.code == Code.TLS_FAILED)
         ]
         are_taken = await asyncio.gather(*(self._etcd.is_client_port_taken(self.desired[name]) for name in names))
-        refused = {name: _PORT_TAKEN for name, is_taken in zip(names, are_taken) if is_taken}
+        refused = {name: _PORT_TAKEN for name, is_taken in zip(names, are_taken, strict=True) if is_taken}
         table = replace(table, unjoinable={**table.unjoinable, **refused})
         return replace(reading, observation=replace(reading.observation, member_table=table))
 
@@ -307,7 +309,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         node, status = self._responding[member]
         return ServerProcess(await self._etcd.read_start_time(node), status.details.version)
 
-    async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
+    async def hand_over(self, member: str, stopping: Set[str]) -> None:
         node = self.last_responding_endpoint(member)
         successor = choose_next_leader(self.table, stopping) if self.table else None
         if node and successor:
@@ -316,7 +318,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
     async def close(self) -> None:
         self._etcd.close()
 
-    async def _save_snapshot_if_due(self, via: Node, desired: Sequence[Node]) -> Optional[Outcome]:
+    async def _save_snapshot_if_due(self, via: Node, desired: Sequence[Node]) -> Outcome | None:
         """Save a snapshot if a backup is configured and there is no recent snapshot.
 
         :returns: None if the changes may proceed, or else the outcome to report for every action.

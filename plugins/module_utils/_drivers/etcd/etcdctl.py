@@ -6,10 +6,9 @@
 The settings are variables, not flags: ``etcdctl`` refuses a flag if the shell has the variable of the same name.
 """
 
-from __future__ import annotations
-
 import shlex
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ..._model.addresses import normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Findings about etcd nodes that run, but not as members of the cluster."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from dataclasses import replace
-from typing import Iterable, Optional
 
 from ..._model.findings import Code, Finding
 from ..._model.member_table import UNSTARTED, MemberEntry
@@ -28,7 +26,7 @@ _REJOIN = (
 START_AGAIN = f"Stop it, {_REJOIN}"
 
 
-def describe_founded_cluster(own_id: str, cluster_id: str, revision: Optional[int]) -> Finding:
+def describe_founded_cluster(own_id: str, cluster_id: str, revision: int | None) -> Finding:
     remedy = f"{_KEEP_WRITES}, stop the node, {_REJOIN}" if (revision or 0) > 1 else START_AGAIN
     return Finding(_FOUNDED, Code.FOUNDED_CLUSTER, remedy, (_compare_ids(own_id, cluster_id),))
 
@@ -45,7 +43,7 @@ def describe_survivor(own_id: str, cluster_id: str) -> Finding:
     )
 
 
-def describe_foreign_node(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> Finding:
+def describe_foreign_node(report: MemberStatus, main: MemberStatus, entry: MemberEntry | None) -> Finding:
     """Return the finding for a desired node that responds but is not a member of the cluster.
 
     :param entry: the member that is registered at the node's address, if there is one.
@@ -78,7 +76,7 @@ def describe_foreign_node(report: MemberStatus, main: MemberStatus, entry: Optio
     return replace(found, remedy=f"{found.remedy}. {listed}. {advise_on_lost_data(entry.id)}")
 
 
-def find_cluster_that_added(report: MemberStatus, others: Iterable[MemberStatus]) -> Optional[MemberStatus]:
+def find_cluster_that_added(report: MemberStatus, others: Iterable[MemberStatus]) -> MemberStatus | None:
     """Return the report of another cluster that has added this node as a member and is waiting for it to start."""
     urls = _own_peer_urls(report)
     return next(
@@ -111,7 +109,7 @@ def advise_on_isolated_member(member: Member) -> str:
     )
 
 
-def advise_on_waiting_node(link: Optional[Finding], is_assumed: bool = False) -> str:
+def advise_on_waiting_node(link: Finding | None, is_assumed: bool = False) -> str:
     """Return the remedy for a node that accepts connections and does not reply.
 
     :param link: the fault that a test has found between the members, if any.

@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A client for the JSON gateway (``POST /v3/…``) and the metrics of one etcd member, with authentication."""
 
-from __future__ import annotations
-
 import contextlib
 import json
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Callable, Mapping, Optional, Sequence
+from typing import Any
 
 from ..._io.text import truncate_to_one_line
 from ..._io.tls import TlsSettings
@@ -76,9 +75,9 @@ class AccessSettings:
         learner use a token from one of these members.
     """
 
-    tls: Optional[TlsSettings] = None
-    username: Optional[str] = None
-    password: Optional[str] = field(default=None, repr=False)
+    tls: TlsSettings | None = None
+    username: str | None = None
+    password: str | None = field(default=None, repr=False)
     voters: list[Gateway] = field(default_factory=list)
 
 
@@ -93,13 +92,13 @@ class Gateway:
         self.port = port
         self._access = access
         self._connection = Connection(host, port, access.tls, names)
-        self._token: Optional[str] = None  # empty if authentication is off
+        self._token: str | None = None  # empty if authentication is off
 
     @property
     def peer_ip(self) -> str:
         return self._connection.peer_ip
 
-    def copy_with_new_connection(self, port: Optional[int] = None) -> Gateway:
+    def copy_with_new_connection(self, port: int | None = None) -> Gateway:
         """Return a second client for the same member, with its own connection. The caller must close it."""
         return Gateway(self.host, port or self.port, self._access, self._connection.names)
 
@@ -128,7 +127,7 @@ class Gateway:
         """
         return parse_status(await self.call("maintenance/status", seconds))
 
-    async def read_metrics(self, seconds: float) -> Optional[str]:
+    async def read_metrics(self, seconds: float) -> str | None:
         """Return the member's metrics in the Prometheus text format, or None if the port serves no etcd metrics."""
         _status, body = await self._connection.request("/metrics", None, {}, seconds)
         return body.decode("utf-8", "replace") if b"\netcd_server_" in body else None
@@ -204,7 +203,7 @@ class Gateway:
             with contextlib.closing(known.copy_with_new_connection()) as voter:
                 try:
                     self._token = await voter._authenticate(seconds)
-                except (UnreachableError, EtcdRefusedError):
+                except UnreachableError, EtcdRefusedError:
                     voters[:] = [one for one in voters if one is not known]
                     continue
             # The learner accepts the token once it has applied the login, unless the voter is in another cluster.
@@ -229,7 +228,7 @@ class Gateway:
         )
         try:
             reply = json.loads(body)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             reply = None
         if not isinstance(reply, dict):
             raise self._build_non_json_error(status, body)

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derives the URLs and etcd flags for a new or moved member from the existing members' URLs. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from operator import attrgetter
-from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, NamedTuple
 
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint, parse_port, try_parse_endpoint
@@ -56,8 +55,8 @@ class MemberUrlGuesser:
     config: Mapping[str, Any]
     members: Sequence[Member] = ()
     examples: Sequence[tuple[Node, Member]] = ()
-    addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
-    http_port: Optional[GrpcAndHttpPorts] = None
+    addresses: Mapping[str, Set[str]] = field(default_factory=dict)
+    http_port: GrpcAndHttpPorts | None = None
     voters: Sequence[MemberSettings] = ()
 
     def expected_ports_and_hosts(self, node: Node, queried: int) -> PortsAndHostsForMatching:
@@ -144,7 +143,7 @@ class MemberUrlGuesser:
         return _build_sorted_urls([new], old.scheme or HTTP, old.port)[0]
 
     def startup_environment(
-        self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
+        self, member: Member, members: Sequence[Member], name: str, node: Node | None
     ) -> dict[str, str]:
         """Return the environment variables needed to start etcd on a newly added member.
 
@@ -181,7 +180,7 @@ class MemberUrlGuesser:
         settings = format_start_options(options, self.voters)
         return f"start etcd for member {member.id} with an empty data directory and {settings}"
 
-    def _new_member_client_port(self, node: Node) -> Optional[int]:
+    def _new_member_client_port(self, node: Node) -> int | None:
         """Return the port for a new member's client URL, derived from the port that discovery gives for the node.
 
         Return None if discovery gives no port, or if ``driver_config.client_port`` is set.
@@ -189,13 +188,13 @@ class MemberUrlGuesser:
         port = None if self.config["client_port"] else node.known_port
         return parse_port(port - self.http_port.http + self.http_port.grpc) if port and self.http_port else port
 
-    def _new_member_peer_port(self, node: Node) -> Optional[int]:
+    def _new_member_peer_port(self, node: Node) -> int | None:
         """Return the port for a new member's peer URL, or None if it cannot be derived.
 
         A configured peer port is used if there is one. A node with the default client port gets 2380. Any other node
         gets its client port plus the offset between client and peer port, which must be the same on all members.
         """
-        configured: Optional[int] = self.config["peer_port"] or node.peer_port
+        configured: int | None = self.config["peer_port"] or node.peer_port
         client = self._new_member_client_port(node)
         if configured or client is None or client == CLIENT_PORT:
             return configured or PEER_PORT
@@ -234,7 +233,7 @@ class MemberUrlGuesser:
             return name + domains.pop()
         return name if "." in name else node_host(node)
 
-    def _find_url_addresses(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> Optional[list[str]]:
+    def _find_url_addresses(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> list[str] | None:
         """Return those addresses of a node's host name that are of the same kind as the addresses in the members' URLs.
 
         Return None if the source gives the node's address, or if the members are not registered by their addresses.
@@ -298,13 +297,13 @@ class MemberUrlGuesser:
     def _host_name_and_addresses(self, host: str) -> set[str]:
         return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
-    def _find_url_in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
+    def _find_url_in_use(self, urls: Iterable[str], members: Sequence[Member]) -> str | None:
         """Return the first URL whose host and port are already used by a member, or None."""
         used = hosts_and_ports_in_urls(url for member in members for url in (*member.peers, *member.clients))
         return next((url for url in urls if hosts_and_ports_in_urls([url]) & used), None)
 
 
-def node_host_name(node: Node) -> Optional[str]:
+def node_host_name(node: Node) -> str | None:
     """Return the host name in a node's name, or None if the name holds an IP address or no host."""
     return next(iter(_host_names_in_urls([node.name.rpartition("@")[2]])), None)
 
@@ -319,11 +318,11 @@ def _host_names_in_urls(urls: Iterable[str]) -> list[str]:
     return [normalize_host(host) for host in hosts_in_urls(urls) if not canonical_ip(host.partition("%")[0])]
 
 
-def _build_url(scheme: str, host: str, port: Optional[int]) -> str:
+def _build_url(scheme: str, host: str, port: int | None) -> str:
     return f"{scheme}://{Endpoint(host, port).host_and_port}"
 
 
-def _build_sorted_urls(endpoints: Iterable[Endpoint], scheme: str, port: Optional[int]) -> tuple[str, ...]:
+def _build_sorted_urls(endpoints: Iterable[Endpoint], scheme: str, port: int | None) -> tuple[str, ...]:
     """Return the endpoints as URLs, sorted as etcd stores them. ``scheme`` and ``port`` fill in missing parts."""
     return tuple(sorted({_build_url(one.scheme or scheme, one.host, one.port or port) for one in endpoints}))
 

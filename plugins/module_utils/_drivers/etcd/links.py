@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describes the links between etcd members, so that the ones that are down can be explained. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from itertools import permutations
-from typing import Any, Mapping, Optional, Sequence
+from typing import Any
 
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import HTTPS, Endpoint, try_parse_endpoint
@@ -22,7 +21,7 @@ _TLS = PeerTls(
 )
 
 
-def read_member_links(snapshot: Snapshot) -> Optional[PeerLinks]:
+def read_member_links(snapshot: Snapshot) -> PeerLinks | None:
     """Return the links as the members' metrics show them, or None if no running member lacks a link.
 
     A member that starts without reaching its peers accepts connections from clients, and does not reply.

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Connects to individual etcd members and reads their status."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from ..._model.endpoints import HTTPS
 from ..._model.errors import UnreachableError
@@ -43,7 +42,7 @@ class MemberEndpoint(NamedTuple):
     host: str
     port: int
     is_https: bool
-    hint: Optional[int]
+    hint: int | None
     names: tuple[str, ...] = ()
 
 
@@ -118,12 +117,12 @@ class EtcdMembers:
                     return status
             raise
 
-    async def read_connected_peer_ids(self, gateway: Gateway) -> Optional[frozenset[str]]:
+    async def read_connected_peer_ids(self, gateway: Gateway) -> frozenset[str] | None:
         """Return the ids of a member's connected peers, or None if its metrics cannot be read."""
         metrics = await self._try_read_metrics(gateway)
         return parse_connected_peers(metrics) if metrics else None
 
-    async def read_revision(self, node: Node) -> Optional[int]:
+    async def read_revision(self, node: Node) -> int | None:
         """Return a member's revision linearizably, or None. Unlike a range request, this needs no access to a key."""
         gateway = self.gateway_for_node(node)
         with contextlib.suppress(UnreachableError, EtcdRefusedError, ValueError, KeyError):
@@ -136,17 +135,18 @@ class EtcdMembers:
         target = id_to_decimal(successor_id)
         await self.gateway_for_node(leader).call("maintenance/transfer-leadership", self.seconds, targetID=target)
 
-    async def read_start_time(self, node: Node) -> Optional[str]:
+    async def read_start_time(self, node: Node) -> str | None:
         """Return when a member's process started, or None if its metrics cannot be read."""
         return _parse_start_time(await self._try_read_metrics(self.gateway_for_node(node))) or None
 
-    async def detect_separate_grpc_port(self, node: Node, member: Member) -> Optional[GrpcAndHttpPorts]:
+    async def detect_separate_grpc_port(self, node: Node, member: Member) -> GrpcAndHttpPorts | None:
         """Return a member's gRPC port and HTTP port, if its advertised client port serves only gRPC."""
         gateway, is_https = self.gateway_for_node(node), self.node_connection_id(node).is_https
         advertised = ports_in_urls(url for url in member.clients if url.startswith("https:") == is_https)
         if advertised and gateway.port not in advertised:
-            with contextlib.closing(gateway.copy_with_new_connection(min(advertised))) as probe, contextlib.suppress(
-                UnreachableError
+            with (
+                contextlib.closing(gateway.copy_with_new_connection(min(advertised))) as probe,
+                contextlib.suppress(UnreachableError),
             ):
                 try:
                     await probe.read_metrics(self.seconds)
@@ -205,7 +205,7 @@ class EtcdMembers:
             await asyncio.sleep(_POLL_SECONDS)
 
     async def _read_status(self, gateway: Gateway) -> MemberStatus:
-        alarms: Optional[frozenset[Alarm]] = None
+        alarms: frozenset[Alarm] | None = None
         members: tuple[Member, ...] = ()
         try:
             status = await gateway.read_status(self.seconds)
@@ -250,13 +250,13 @@ class EtcdMembers:
         quota = status.settings.quota or parse_quota(line and line.flags.get(QUOTA))
         return status.settings._replace(quota=quota, command_line=line)
 
-    async def _try_read_metrics(self, gateway: Gateway) -> Optional[str]:
+    async def _try_read_metrics(self, gateway: Gateway) -> str | None:
         try:
             return await gateway.read_metrics(self.seconds)
         except UnreachableError:
             return None
 
-    async def _read_alarms(self, gateway: Gateway) -> Optional[frozenset[Alarm]]:
+    async def _read_alarms(self, gateway: Gateway) -> frozenset[Alarm] | None:
         """Read etcd's alarms, which also proves that the member has a quorum and a current member list.
 
         The request changes nothing, but it goes through the Raft log and so succeeds only with a quorum.
@@ -265,16 +265,16 @@ class EtcdMembers:
         """
         try:
             return parse_alarms(await gateway.call("maintenance/alarm", min(self.seconds, _COMMIT), action="GET"))
-        except (UnreachableError, EtcdRefusedError):
+        except UnreachableError, EtcdRefusedError:
             return None
 
 
-def _are_metrics_of(member_id: str, metrics: Optional[str]) -> bool:
+def _are_metrics_of(member_id: str, metrics: str | None) -> bool:
     """Return True if the metrics are this member's. A proxy may send each request to another member."""
     return f'\netcd_server_id{{server_id="{member_id}"}}' in (metrics or "")
 
 
-def _parse_start_time(metrics: Optional[str]) -> str:
+def _parse_start_time(metrics: str | None) -> str:
     found = _START_TIME.search(metrics or "")
     return found[1] if found else ""
 

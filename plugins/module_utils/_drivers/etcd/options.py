@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options and capabilities of the driver ``etcd``."""
 
-from __future__ import annotations
-
 import re
-from typing import Sequence
+from collections.abc import Sequence
 
 from ..._model.display import Column, format_bytes
 from ..._model.errors import OptionError

@@ -6,14 +6,13 @@
 A peer port answers ``GET /members`` without a login or a quorum, so these requests carry no password.
 """
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json
 import re
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, NamedTuple
 
 from ..._io.http import read_body
 from ..._io.tls import TlsSettings
@@ -43,7 +42,7 @@ class PeerReply(NamedTuple):
 
 
 class _PeerConnection(Connection):
-    async def read_members(self) -> Optional[PeerReply]:
+    async def read_members(self) -> PeerReply | None:
         with contextlib.closing(self), contextlib.suppress(UnreachableError):
             return await self._send_and_receive(_read_members, _SECONDS, _SECONDS)
         return None
@@ -54,7 +53,7 @@ class PeerPorts:
 
     def __init__(self, config: Mapping[str, Any]) -> None:
         self._config = config
-        self._replies: dict[tuple[str, int, bool], Optional[PeerReply]] = {}
+        self._replies: dict[tuple[str, int, bool], PeerReply | None] = {}
 
     def clear(self) -> None:
         self._replies.clear()
@@ -91,7 +90,7 @@ class PeerPorts:
         )
         return replace(why, remedy=". ".join(filter(None, (why.remedy, guess)))) if urls and why.silent else why
 
-    async def find_other_cluster(self, urls: Sequence[str], cluster: str) -> Optional[Finding]:
+    async def find_other_cluster(self, urls: Sequence[str], cluster: str) -> Finding | None:
         """Return a finding if the node at these peer URLs is not in ``cluster``.
 
         A node serves no clients until it has had a quorum. It may be a founder that the other founders reject, or a
@@ -104,21 +103,21 @@ class PeerPorts:
             return describe_survivor(reply.cluster, cluster)
         return describe_founded_cluster(reply.cluster, cluster, revision=0)
 
-    async def _query_urls(self, urls: Sequence[str]) -> Optional[PeerReply]:
+    async def _query_urls(self, urls: Sequence[str]) -> PeerReply | None:
         for one in filter(None, map(try_parse_endpoint, urls)):
             reply = await self._query(one.host, one.port or PEER_PORT, one.scheme == HTTPS)
             if reply:
                 return reply
         return None
 
-    async def _query(self, host: str, port: int, is_https: bool) -> Optional[PeerReply]:
+    async def _query(self, host: str, port: int, is_https: bool) -> PeerReply | None:
         key = host, port, is_https
         if key not in self._replies:
             self._replies[key] = await _PeerConnection(host, port, self._tls if is_https else None).read_members()
         return self._replies[key]
 
     @property
-    def _tls(self) -> Optional[TlsSettings]:
+    def _tls(self) -> TlsSettings | None:
         """TLS settings that accept any certificate, because peers often have their own CA."""
         return load_tls({"tls": {**(self._config["tls"] or {}), "validate_certs": False}})
 
@@ -133,12 +132,12 @@ def _add_guess(why: Unreachable, port: int) -> Unreachable:
     return replace(why, remedy=". ".join(filter(None, (why.remedy, guess))))
 
 
-def _find_member_with_peer_port(members: Iterable[Member], host: str, port: int) -> Optional[Member]:
+def _find_member_with_peer_port(members: Iterable[Member], host: str, port: int) -> Member | None:
     place = normalize_host(host), port
     return next((one for one in members if place in hosts_and_ports_in_urls(one.peers)), None)
 
 
-def _read_members(client: http.client.HTTPConnection) -> Optional[PeerReply]:
+def _read_members(client: http.client.HTTPConnection) -> PeerReply | None:
     client.request("GET", "/members", None, {})
     with client.getresponse() as response:
         cluster = response.getheader("X-Etcd-Cluster-ID", "") if response.status == http.client.OK else ""
@@ -147,6 +146,6 @@ def _read_members(client: http.client.HTTPConnection) -> Optional[PeerReply]:
         try:
             entries = json.loads(read_body(response, _MAX_BYTES))
             urls = [[tuple(map(str, one.get(key) or ())) for key in ("peerURLs", "clientURLs")] for one in entries]
-        except (ValueError, TypeError, AttributeError, RecursionError):
+        except ValueError, TypeError, AttributeError, RecursionError:
             return None
     return PeerReply(cluster, [Member("", peers=peers, clients=clients) for peers, clients in urls])

@@ -6,10 +6,9 @@
 A value in ``driver_config`` takes precedence over the node's own value, and etcd's default applies if neither is set.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from ..._model.addresses import canonical_ip, normalize_host, usable_addresses
 from ..._model.endpoints import HTTP, Endpoint, parse_endpoint

@@ -6,11 +6,10 @@
 Ids are returned in hexadecimal, as ``etcdctl`` shows and takes them.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from ..._model.member_table import MemberDetails
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport
@@ -32,7 +31,7 @@ class Status(NamedTuple):
 
     member: str
     cluster: str
-    leader: Optional[str]
+    leader: str | None
     learner: bool
     details: MemberDetails
     applied_index: int
@@ -65,7 +64,7 @@ class MemberStatus(MemberReport):
     has_diverged: bool = False
 
 
-Snapshot = ClusterSnapshot[MemberStatus]
+type Snapshot = ClusterSnapshot[MemberStatus]
 
 
 def parse_status(reply: Mapping[str, Any]) -> Status:

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the settings of etcd members that endanger the cluster, a join or a stop. No I/O."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
-from typing import Any, Iterator, Mapping, Optional
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from ..._model.findings import Refusal
 from ..._model.member_table import MemberTable
@@ -81,13 +80,13 @@ class SettingsRisks:
     def _members_with_flag(self, flag: str) -> list[str]:
         return [name for name, report in self._reports.items() if flag in report.settings.flags]
 
-    def _why_cluster_must_not_grow(self) -> Optional[Refusal]:
+    def _why_cluster_must_not_grow(self) -> Refusal | None:
         # In a larger cluster the damage is possible already, and a refusal would only delay repairs.
         for name in self._members_with_flag(FORCE_NEW_CLUSTER) if len(self._table.entries) == 1 else ():
             return Refusal(_describe_forced_cluster(name), Reason.DATA)
         return None
 
-    def _why_learner_must_not_vote(self, name: str) -> Optional[Refusal]:
+    def _why_learner_must_not_vote(self, name: str) -> Refusal | None:
         if name in self._members_with_flag(FORCE_NEW_CLUSTER):
             return Refusal(_describe_forced_cluster(name), Reason.DATA)
         quota, needed = self._quotas.get(name), min(filter(None, map(self._quotas.get, self._voters)), default=0)

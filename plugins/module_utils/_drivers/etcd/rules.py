@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules of etcd, which add the repair of a member's peer URL to the rules of a voting cluster. No I/O."""
 
-from __future__ import annotations
-
-from typing import AbstractSet, Optional
+from collections.abc import Set
 
 from ..._model.findings import Refusal
 from ..._model.member_table import MemberEntry, MemberTable
@@ -17,12 +15,12 @@ from ..._rules.tables.voting import VotingRules, choose_request_target
 from .operations import EtcdOperation
 
 
-def new_peer_urls(table: Optional[MemberTable], name: str) -> tuple[str, ...]:
+def new_peer_urls(table: MemberTable | None, name: str) -> tuple[str, ...]:
     """Return the peer URLs that a run may register for a member that its peers cannot reach."""
     return tuple(table.driver_data.get(name, ())) if table else ()
 
 
-def choose_next_leader(table: MemberTable, stopping: AbstractSet[str] = frozenset()) -> Optional[MemberEntry]:
+def choose_next_leader(table: MemberTable, stopping: Set[str] = frozenset()) -> MemberEntry | None:
     """Return the voter that should become leader: the first running voter by name that does not lead.
 
     A rolling restart also goes by name. The chosen voter has therefore usually been restarted already, and does not
@@ -45,13 +43,13 @@ class EtcdRules(VotingRules):
         detail = f"its peer URL becomes {','.join(urls)}"
         return Action(CONNECT, name, Reason.PEER_URL, choose_request_target(table, name), detail=detail)
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
+    def next_operation_for_node(self, verb: str, node: str, table: MemberTable | None) -> BaseOperation:
         entry = table.by_name.get(node) if table else None
         if verb == CONNECT and entry and entry.voter and entry.peer_problem:
             return EtcdOperation.UPDATE_PEER_URL
         return super().next_operation_for_node(verb, node, table)
 
-    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Refusal]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Refusal | None:
         if action.operation == EtcdOperation.UPDATE_PEER_URL:
             return self.why_all_removals_are_blocked(observation)
         return super()._why_action_must_be_cancelled(action, observation)

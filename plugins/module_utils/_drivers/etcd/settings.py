@@ -7,11 +7,10 @@ etcd has no API for its configuration. The quota is in the metrics, and the comm
 settings that come from the environment or from a configuration file cannot be read.
 """
 
-from __future__ import annotations
-
 import json
 import re
-from typing import Collection, Mapping, NamedTuple, Optional
+from collections.abc import Collection, Mapping
+from typing import NamedTuple
 
 QUOTA = "quota-backend-bytes"
 FORCE_NEW_CLUSTER = "force-new-cluster"
@@ -56,8 +55,8 @@ class MemberSettings(NamedTuple):
     ``downgrade``: the target version of a downgrade in progress, which etcd reports from 3.6.
     """
 
-    quota: Optional[int] = None
-    command_line: Optional[CommandLine] = None
+    quota: int | None = None
+    command_line: CommandLine | None = None
     downgrade: str = ""
 
     @property
@@ -65,17 +64,17 @@ class MemberSettings(NamedTuple):
         return self.command_line.flags if self.command_line else {}
 
 
-def parse_command_line(variables: bytes, member_id: str) -> Optional[CommandLine]:
+def parse_command_line(variables: bytes, member_id: str) -> CommandLine | None:
     """Parse the reply to ``/debug/vars``. Return None if it is malformed, or a proxy got it from another member."""
     try:
         reply = json.loads(variables)
         arguments, is_own = reply["cmdline"], reply["raft.status"]["id"] == member_id
-    except (ValueError, RecursionError, KeyError, TypeError):
+    except ValueError, RecursionError, KeyError, TypeError:
         return None
     if not is_own or not isinstance(arguments, list) or not all(isinstance(one, str) for one in arguments):
         return None
     given = {}
-    for argument, following in zip(arguments, [*arguments[1:], ""]):
+    for argument, following in zip(arguments, [*arguments[1:], ""], strict=True):
         if argument.startswith("-"):
             name, has_value, value = argument.lstrip("-").partition("=")
             given[name] = value if has_value else "true" if name in _SWITCHES else following
@@ -86,16 +85,16 @@ def parse_command_line(variables: bytes, member_id: str) -> Optional[CommandLine
     return CommandLine({name: one for name, one in flags.items() if _VALUE.fullmatch(one)}, "listen-peer-urls" in given)
 
 
-def parse_quota(value: object) -> Optional[int]:
+def parse_quota(value: object) -> int | None:
     """Convert a value of ``--quota-backend-bytes`` to bytes. Return None if it is not a number."""
     try:
         quota = int(float(str(value)))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
     return UNLIMITED if quota < 0 else min(quota, UNLIMITED) or _DEFAULT_QUOTA
 
 
-def parse_quota_metric(metrics: str) -> Optional[int]:
+def parse_quota_metric(metrics: str) -> int | None:
     found = _QUOTA_METRIC.search(metrics)
     return parse_quota(found[1]) if found else None
 

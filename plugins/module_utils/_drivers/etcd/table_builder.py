@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adds etcd's alarms, the risks of its settings, and advice for the operator, to a member table. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import permutations
-from typing import Any, Iterator, Mapping, Optional, Sequence
+from typing import Any
 
 from ..._model.findings import Code, Finding, Refusal, findings_with_code
 from ..._model.member_table import DEAD, SILENT, UNSTARTED, MemberEntry, MemberTable, first_blocker
@@ -46,7 +45,7 @@ def annotate_table(
     data_loss = block_after_data_loss(table)
     moves = {
         entry.name: layout.guess_new_peer_urls(nodes[entry.name], member)
-        for entry, member in zip(table.entries, members)
+        for entry, member in zip(table.entries, members, strict=False)
         if entry.peer_problem and entry.name in nodes and snapshot.responding_reports[member.id].proven
     }
     notes = (
@@ -61,7 +60,7 @@ def annotate_table(
             entry._replace(state=DEAD if entry.name in snapshot.refusing else SILENT)  # it may hang, with the data
             if data_loss and entry.state == DEAD
             else _add_member_advice(entry, member, snapshot, layout, nodes.get(entry.name))
-            for entry, member in zip(table.entries, members)
+            for entry, member in zip(table.entries, members, strict=False)
         ),
         blocker=blocker or data_loss or table.blocker,
         foreign_nodes={
@@ -83,7 +82,7 @@ def annotate_table(
 
 
 def _add_member_advice(
-    entry: MemberEntry, member: Member, snapshot: Snapshot, layout: MemberUrlGuesser, node: Optional[Node]
+    entry: MemberEntry, member: Member, snapshot: Snapshot, layout: MemberUrlGuesser, node: Node | None
 ) -> MemberEntry:
     command = "run: " + format_etcdctl(snapshot, layout.config, "member", "remove", member.id, about=member.id)
     if member.id in snapshot.responding_reports:
@@ -129,7 +128,7 @@ def _listeners(urls: str) -> set[str]:
 
 
 def _describe_peer_problem(
-    member: Member, snapshot: Snapshot, config: Mapping[str, Any], move: GuessedPeerUrls, link: Optional[Finding]
+    member: Member, snapshot: Snapshot, config: Mapping[str, Any], move: GuessedPeerUrls, link: Finding | None
 ) -> str:
     """Explain why the other members cannot reach a member that responds, and how to fix it."""
     role = "member" if member.voter else "learner"

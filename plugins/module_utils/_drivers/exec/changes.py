@@ -7,9 +7,7 @@ Verification is needed because a command can succeed without connecting the node
 systems need the disconnect command on every member; others propagate a removal by themselves.
 """
 
-from __future__ import annotations
-
-from typing import Collection, Mapping, Optional, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from ..._model.nodes import Node
 from ..._model.observation import View
@@ -46,7 +44,7 @@ class ExecConnector:
         """
         responsive = [action for action in actions if self._members.is_responding(action.node)]
         unresponsive = [action for action in actions if not self._members.is_responding(action.node)]
-        problems: dict[Action, Optional[str]] = {}
+        problems: dict[Action, str | None] = {}
 
         async def run_commands() -> None:
             for group in (responsive, unresponsive):
@@ -93,7 +91,7 @@ class ExecPruner:
         Success is determined from the peer lists of the remaining members, whatever the commands report.
         """
         kept = [action for action in actions if self._members.may_be_desired_node(action.node)]
-        refused: dict[Action, Optional[str]] = dict.fromkeys(kept, _MAY_BE_DESIRED)
+        refused: dict[Action, str | None] = dict.fromkeys(kept, _MAY_BE_DESIRED)
         if self._only_dead:
             refused.update(
                 await self._confirm_nodes_are_dead([action for action in actions if action not in refused], desired)
@@ -103,7 +101,7 @@ class ExecPruner:
 
     async def _confirm_nodes_are_dead(
         self, actions: Sequence[Action], desired: Sequence[Node]
-    ) -> dict[Action, Optional[str]]:
+    ) -> dict[Action, str | None]:
         """Check again that the nodes to remove are dead, because some commands would also remove a live node.
 
         :returns: the removals to refuse, each with a reason. A removal is refused if its node is alive again. All
@@ -119,7 +117,7 @@ class ExecPruner:
         return {action: blocker for action, blocker in blockers.items() if blocker}
 
     async def _prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
-        problems: dict[Action, Optional[str]] = {}
+        problems: dict[Action, str | None] = {}
         started: Collection[Action] = problems
 
         async def run_commands() -> None:
@@ -190,15 +188,15 @@ async def _wait_until_peer_lists_reflect_actions(
     return left, views
 
 
-def _peer_list_reflects_action(view: Optional[View], action: Action) -> bool:
+def _peer_list_reflects_action(view: View | None, action: Action) -> bool:
     if view is None:
         return False
     return action.node not in view.peers if action.kind == PRUNE else action.node in view.connected_peers
 
 
 def _why_prune_failed(
-    action: Action, problem: Optional[str], views: Mapping[str, View], gone: frozenset[str]
-) -> Optional[str]:
+    action: Action, problem: str | None, views: Mapping[str, View], gone: frozenset[str]
+) -> str | None:
     """Return why the removal of a node failed, or None if it succeeded.
 
     To confirm the removal, the member that ran the disconnect command must still respond. If that member was removed as

@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses the user's commands and fills in their placeholders. A command is a list of arguments, run without a shell."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
 import string
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from ..._io.process import CommandError
 from ..._model.errors import OptionError
@@ -24,7 +23,7 @@ _SAFE_VALUE = re.compile(r"[A-Za-z0-9_:/\[][A-Za-z0-9_.:%@/\[\]-]*")
 A value never looks like an option. It is a single word even to a shell, since ssh passes its arguments to one.
 """
 
-TemplateWord = Tuple[Tuple[str, Optional[str]], ...]
+type TemplateWord = tuple[tuple[str, str | None], ...]
 """One argument of a command, as pairs of literal text and the placeholder that follows it, if any."""
 
 
@@ -41,7 +40,7 @@ class CommandTemplate:
         """The command's name for use in messages. The arguments are never shown, because they may contain secrets."""
         return f"{self.option} ({os.path.basename(self.program)})"
 
-    def fill_placeholders(self, values: Mapping[str, Optional[str]]) -> list[str]:
+    def fill_placeholders(self, values: Mapping[str, str | None]) -> list[str]:
         """Return the command's arguments with each placeholder replaced by its value.
 
         :param values: the value of each placeholder, or None for an unknown value.
@@ -49,7 +48,7 @@ class CommandTemplate:
         """
         return ["".join(self._fill_placeholder(piece, values) for piece in word) for word in self.words]
 
-    def _fill_placeholder(self, piece: tuple[str, Optional[str]], values: Mapping[str, Optional[str]]) -> str:
+    def _fill_placeholder(self, piece: tuple[str, str | None], values: Mapping[str, str | None]) -> str:
         literal, placeholder = piece
         if placeholder is None:
             return literal
@@ -64,7 +63,7 @@ class CommandTemplate:
         return literal + value
 
 
-def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Sequence[str]) -> CommandTemplate:
+def parse_template(option: str, value: Sequence[Any] | None, placeholders: Sequence[str]) -> CommandTemplate:
     """Parse one of the user's commands into a template.
 
     :param placeholders: the names of the placeholders that the command may use.

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The exec driver, which manages any cluster that has commands to list, connect and disconnect members."""
 
-from __future__ import annotations
-
-from typing import Callable, Sequence
+from collections.abc import Callable, Sequence
 
 from ..._model.nodes import Node
 from ..._model.observation import Observation

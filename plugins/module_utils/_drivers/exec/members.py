@@ -7,11 +7,9 @@ Also detects when discovery and the cluster use different names for the same nod
 be missing from discovery, and could be removed.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from functools import partial
-from typing import Awaitable, Callable, Iterable, Mapping, Optional, Sequence, TypeVar
 
 from ..._io import process
 from ..._model.addresses import canonical_ip
@@ -31,8 +29,6 @@ COMMAND, OUTPUT = "command", "output"
 POLL_INTERVAL = 0.25
 """Seconds between two polls of the members. Each poll runs one command for each member."""
 
-T = TypeVar("T")
-
 
 class ExecClusterClient:
     """Runs the user's commands for the exec driver, and reads each member's peers with the ``list_nodes`` command.
@@ -47,7 +43,7 @@ class ExecClusterClient:
         self._read = build_output_parser(config)
         self._timeout: float = config["timeout"]
         self._parallel: int = config["parallel"]
-        self._addresses: dict[str, Optional[str]] = {}
+        self._addresses: dict[str, str | None] = {}
         self._ports: dict[str, str] = {}
         self._unreachable: dict[str, Unreachable] = {}
         self._answered: set[str] = set()
@@ -106,7 +102,7 @@ class ExecClusterClient:
         """Return True if a member that discovery does not list may be a desired node under a different name."""
         return name in self._possible_aliases
 
-    async def run_command(self, template: CommandTemplate, observer: str, node: Optional[str] = None) -> bytes:
+    async def run_command(self, template: CommandTemplate, observer: str, node: str | None = None) -> bytes:
         """Run one of the topology's commands.
 
         :raises UnreachableError: a placeholder has no value, or the command failed.
@@ -121,7 +117,7 @@ class ExecClusterClient:
         return await process.run(template.label, template.fill_placeholders(values), self._timeout)
 
     async def run_command_for_each_action(
-        self, template: CommandTemplate, actions: Sequence[Action], problems: dict[Action, Optional[str]]
+        self, template: CommandTemplate, actions: Sequence[Action], problems: dict[Action, str | None]
     ) -> None:
         """Run a command for each action. After an interruption, running commands finish and no new command starts.
 
@@ -140,7 +136,7 @@ class ExecClusterClient:
             partial(run_uninterrupted, partial(run_command_for_action, action)) for action in actions
         )
 
-    async def _run_with_concurrency_limit(self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
+    async def _run_with_concurrency_limit[T](self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
         """Run coroutines concurrently, as many at a time as the option ``parallel`` allows."""
         slots = asyncio.Semaphore(self._parallel)
 
@@ -166,9 +162,9 @@ class ExecClusterClient:
     async def _read_member_lists(self, names: Iterable[str]) -> dict[str, ListedNames]:
         to_query = sorted(name for name in names if name not in self._unreachable or name in self._answered)
         results = await self._run_with_concurrency_limit(partial(self._read_member_list, name) for name in to_query)
-        return {name: listing for name, listing in zip(to_query, results) if listing}
+        return {name: listing for name, listing in zip(to_query, results, strict=True) if listing}
 
-    async def _read_member_list(self, name: str) -> Optional[ListedNames]:
+    async def _read_member_list(self, name: str) -> ListedNames | None:
         phase = COMMAND
         try:
             printed = await self.run_command(self._list_nodes, name)
@@ -181,7 +177,7 @@ class ExecClusterClient:
         self._answered.add(name)
         return listing
 
-    def _node_address(self, name: str) -> Optional[str]:
+    def _node_address(self, name: str) -> str | None:
         """Return the node's address from discovery, or else the host part of its name if that is an IP address."""
         host = name.rpartition("@")[2]
         return self._addresses.get(name) or (host if canonical_ip(host.partition("%")[0]) else None)

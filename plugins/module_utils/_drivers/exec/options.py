@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options and capabilities of the driver ``exec``."""
 
-from __future__ import annotations
-
 from ..._model.options import CALLS, DriverOptions, Option, duration_option, positive_int_option
 
 OPTIONS = DriverOptions(

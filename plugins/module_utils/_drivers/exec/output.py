@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses the output of the ``list_nodes`` command into node names. No I/O."""
 
-from __future__ import annotations
-
 import importlib
 import json
 import traceback
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any, Callable, Iterable, Mapping
+from typing import Any
 
 from ..._io.text import summarize_output
 from ..._model.errors import MissingLibraryError, OptionError, UnreachableError
@@ -31,7 +30,7 @@ class ListedNames:
 
 _PATHS = ("path", "down_path", "unsettled_path")
 
-OutputParser = Callable[[bytes], ListedNames]
+type OutputParser = Callable[[bytes], ListedNames]
 """A parser for the output of ``list_nodes``. It raises UnreachableError if the output is invalid."""
 
 
@@ -64,7 +63,7 @@ def _read_json(output: bytes, searches: Mapping[str, Any]) -> ListedNames:
         document = json.loads(text)
     except json.JSONDecodeError as error:
         raise UnreachableError(f"list_nodes printed invalid JSON: {error.msg} in line {error.lineno}") from None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise UnreachableError(
             "list_nodes printed JSON that has numbers too long to parse, or is nested too deeply"
         ) from None

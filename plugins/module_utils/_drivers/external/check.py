@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs a program's ``read`` on a healthy cluster, and reports to its author what is missing or inconsistent."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Iterator, Mapping, NamedTuple, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from ..._model.errors import UnreachableError
 from ..._model.member_table import SILENT, MemberTable

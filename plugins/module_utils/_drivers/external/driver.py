@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The external driver, which manages any quorum system through a program of the user's."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Set
 from dataclasses import replace
-from typing import AbstractSet, Any, Callable, Hashable, Iterable, Mapping, Optional, Sequence, Union
+from typing import Any
 
 from ..._model.errors import ClusterError, PermanentError, UnreachableError
 from ..._model.findings import Code, Finding, Refusal
@@ -108,7 +107,7 @@ class ExternalDriver(TableDriver[Report]):
 
     async def read_nodes(
         self, desired: Sequence[Node], find_others: Callable[[Mapping[str, Report]], Iterable[tuple[str, Node]]]
-    ) -> tuple[dict[str, Report], dict[str, Unreachable], list[tuple[str, Node, Union[Report, Unreachable]]]]:
+    ) -> tuple[dict[str, Report], dict[str, Unreachable], list[tuple[str, Node, Report | Unreachable]]]:
         reports, failures, others = await super().read_nodes(desired, find_others)
         regroup = group_by_cluster_name(reports.values())
         others = [(key, node, regroup(one) if isinstance(one, Report) else one) for key, node, one in others]
@@ -159,7 +158,7 @@ class ExternalDriver(TableDriver[Report]):
         lagging = [one for one in find_lagging_reports(snapshot) if one.proven and one.position is not None]
         reached = await asyncio.gather(*(self._reaches(target, snapshot.endpoints[one.id], one) for one in lagging))
         return snapshot.with_reports(
-            {one.id: replace(one, position=target) for one, has in zip(lagging, reached) if has}
+            {one.id: replace(one, position=target) for one, has in zip(lagging, reached, strict=True) if has}
         )
 
     async def _discount_positions_read_later(self, snapshot: Snapshot, target: int) -> Snapshot:
@@ -210,17 +209,17 @@ class ExternalDriver(TableDriver[Report]):
             await self._request(REMOVE, step.via, self._describe_member(name))
         return Done()
 
-    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+    def classify_change_error(self, error: Exception) -> Failed | RetryableRefusal | Unknown:
         outcome = error.outcome if isinstance(error, _NotDoneError) else None
         if outcome == RETRY:
             return RetryableRefusal(str(error))
         return Failed(str(error)) if outcome == FAILED else Unknown(str(error))
 
-    async def verify_change(self, step: MembershipChange) -> Optional[Outcome]:
+    async def verify_change(self, step: MembershipChange) -> Outcome | None:
         """Wait until a confirmed member list shows the change, and until a new member has caught up."""
         before = {one.id for one in step.members}
 
-        def find_entry(table: MemberTable) -> Optional[MemberEntry]:
+        def find_entry(table: MemberTable) -> MemberEntry | None:
             wanted = {step.member.id} if step.member else {one.id for one in self._members} - before
             return next((one for one in table.entries if one.id in wanted), None)
 
@@ -272,7 +271,7 @@ class ExternalDriver(TableDriver[Report]):
         reply = self._responding[member][1].reply if member in self._responding else {}
         return ServerProcess(reply.get("run_id"), reply.get("version"), reply.get("pending_restart"))
 
-    async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
+    async def hand_over(self, member: str, stopping: Set[str]) -> None:
         """Offer the leadership to each member that has caught up, until the program accepts one."""
         table = self.table
         others = current_voters(table) - {member} if table else frozenset()
@@ -307,7 +306,7 @@ class ExternalDriver(TableDriver[Report]):
             return {"name": name, "host": None, "port": None, "attributes": {}, "id": member.id}
         return {**self._program.describe_node(node), "id": member.id}
 
-    async def _request(self, operation: str, via: Node, member: Optional[Json], **fields: Any) -> None:
+    async def _request(self, operation: str, via: Node, member: Json | None, **fields: Any) -> None:
         """Have the program perform an operation on the member list that was last read.
 
         :raises ClusterError: the operation is not known to be done.

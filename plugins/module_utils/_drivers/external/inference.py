@@ -6,17 +6,13 @@
 That is the state of arbiters and of members that have left the list, and the weight of each vote.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from typing import Iterable, Mapping, TypeVar
 
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberDetails, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport
 from .protocol import Json
-
-R = TypeVar("R", bound=MemberReport)
 
 
 def match_members_without_address(
@@ -105,7 +101,7 @@ def with_weights(table: MemberTable, lead: Json, replies: Mapping[str, Json]) ->
     )
 
 
-def with_departed_members(
+def with_departed_members[R: MemberReport](
     table: MemberTable, snapshot: ClusterSnapshot[R], lead: Json, outsiders: Mapping[str, str]
 ) -> MemberTable:
     """Add the desired nodes that have dropped out of the member list, as members whose votes do not count.

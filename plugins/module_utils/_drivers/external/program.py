@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the user's program: one JSON request on standard input, and one JSON reply on standard output."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
 from functools import cached_property
-from typing import Any, Optional
+from typing import Any
 
 from ..._io.process import CommandTimeoutError, run_to_exit
 from ..._io.programs import find_program, sanitize_program_message
@@ -71,7 +69,7 @@ class Program:
         port = node.known_port or self._config["port"] or node.port
         return {"name": node.name, "host": node_host(node), "port": port, "attributes": dict(node.attributes)}
 
-    async def call(self, operation: str, node: Node, node_id: Optional[str] = None, **fields: Any) -> Json:
+    async def call(self, operation: str, node: Node, node_id: str | None = None, **fields: Any) -> Json:
         """Run one operation on a node, and return the validated reply.
 
         :param node_id: the node's member id, unless it is not known yet.
@@ -102,7 +100,7 @@ class Program:
             return self._with_safe_texts(check_reply(operation, json.loads(done.stdout)))
         except BadReplyError as error:
             raise ProgramError(f"{label} printed a bad reply: {self._make_safe(str(error))}") from None
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             what = "something other than one JSON document" if done.stdout.strip() else "nothing"
             raise ProgramError(f"{label} printed {what} on standard output") from None
 

@@ -6,10 +6,9 @@
 docs/external-protocol.schema.json describes the same fields for authors, and a test compares the two.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from ..._model.endpoints import try_parse_endpoint
 from ..._model.limits import is_too_long
@@ -21,7 +20,7 @@ OPERATIONS = (READ, ADD, PROMOTE, REMOVE, HAND_OVER, SETTLE)
 LIST_CHANGES = frozenset({ADD, PROMOTE, REMOVE})
 DONE, FAILED, RETRY, UNKNOWN = OUTCOMES = ("done", "failed", "retry", "unknown")
 
-Json = Mapping[str, Any]
+type Json = Mapping[str, Any]
 
 
 class BadReplyError(ValueError):
@@ -31,7 +30,7 @@ class BadReplyError(ValueError):
 class _Kind(NamedTuple):
     description: str
     accepts: Callable[[Any], object]
-    items: Optional[_Kind] = None
+    items: _Kind | None = None
 
 
 def _one_of(choices: Sequence[str]) -> _Kind:

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules of a voting cluster, narrowed by what the program can do and by which voters hold current data. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Set
 from dataclasses import replace
 from functools import partial
-from typing import AbstractSet, Iterator, Optional
 
 from ..._model.findings import Refusal
 from ..._model.member_table import RUNS, MemberEntry, MemberTable
@@ -41,7 +39,7 @@ class ExternalRules(VotingRules):
         is_offered = table is not None and SETTLE in facts_of(table).operations
         return is_offered and super().is_timed_out_change_over(called_member, observation)
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
+    def next_operation_for_node(self, verb: str, node: str, table: MemberTable | None) -> BaseOperation:
         operation = super().next_operation_for_node(verb, node, table)
         has_learners = table is not None and PROMOTE in facts_of(table).operations
         return Operation.JOIN if operation == Operation.ADD_LEARNER and not has_learners else operation
@@ -54,7 +52,7 @@ class ExternalRules(VotingRules):
             obstacle = _why_unsupported(ADD, table) if table and action.node in table.missing else None
             yield refuse_connect_for(action.node, obstacle) if obstacle else action
 
-    def _why_additions_are_blocked(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Refusal]:
+    def _why_additions_are_blocked(self, observation: Observation, staying: Set[str]) -> Refusal | None:
         table = observation.member_table
         if table and not table.has_votes:  # a new member cannot raise a quorum
             return self.why_all_removals_are_blocked(observation)
@@ -75,7 +73,7 @@ class ExternalRules(VotingRules):
             Reason.NO_QUORUM,
         )
 
-    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Refusal | None:
         table = observation.member_table
         if not table or name not in table.by_name:
             return None
@@ -88,7 +86,7 @@ class ExternalRules(VotingRules):
             or self._why_too_few_would_be_current(table.by_name[name], table)
         )
 
-    def _why_too_few_would_be_current(self, entry: MemberEntry, table: MemberTable) -> Optional[Refusal]:
+    def _why_too_few_would_be_current(self, entry: MemberEntry, table: MemberTable) -> Refusal | None:
         facts = facts_of(table)
         if facts.min_copies:
             counts, tolerance = entry.name in facts.current, count_spare_copies(table, {entry.name})
@@ -106,7 +104,7 @@ class ExternalRules(VotingRules):
 
     def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
-    ) -> Optional[Refusal]:
+    ) -> Refusal | None:
         if entry.voter and table.foreign_nodes:
             detail = f"{min(table.foreign_nodes)} may be its replacement. The member stays while that node cannot join"
             return Refusal(detail, Reason.CHANGING)
@@ -121,7 +119,7 @@ class ExternalRules(VotingRules):
             return Refusal(detail, Reason.UNSUPPORTED)
         return obstacle
 
-    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Refusal]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Refusal | None:
         table = observation.member_table
         if table and action.kind == CONNECT:
             entry = table.by_name.get(action.node)
@@ -167,12 +165,12 @@ class ExternalRules(VotingRules):
             restart_first=frozenset(name for name, one in table.details.items() if one.extra.get("restart_first")),
         )
 
-    def _find_joint_risks(self, table: MemberTable, names: AbstractSet[str]) -> Iterator[StopRisk]:
+    def _find_joint_risks(self, table: MemberTable, names: Set[str]) -> Iterator[StopRisk]:
         yield from self._find_stop_risks(names, table)
         if not (facts_of(table).min_copies or facts_of(table).groups):
             yield _describe_joint_stop(names, facts_of(table).max_failures)
 
-    def _find_stop_risks(self, names: AbstractSet[str], table: MemberTable) -> Iterator[StopRisk]:
+    def _find_stop_risks(self, names: Set[str], table: MemberTable) -> Iterator[StopRisk]:
         """Yield a risk if too few members with current data would be left without these members."""
         min_copies = facts_of(table).min_copies
         if table.blocker or count_spare_copies(table, names) >= self.min_tolerance:
@@ -182,7 +180,7 @@ class ExternalRules(VotingRules):
         else:
             yield from self._describe_too_few_current_voters(names, table)
 
-    def _describe_too_few_copies(self, names: AbstractSet[str], minimum: int, table: MemberTable) -> Iterator[StopRisk]:
+    def _describe_too_few_copies(self, names: Set[str], minimum: int, table: MemberTable) -> Iterator[StopRisk]:
         facts, needed = facts_of(table), minimum + self.min_tolerance
         if names <= facts.without_data:
             return
@@ -202,7 +200,7 @@ class ExternalRules(VotingRules):
             is_lasting,
         )
 
-    def _describe_too_few_current_voters(self, names: AbstractSet[str], table: MemberTable) -> Iterator[StopRisk]:
+    def _describe_too_few_current_voters(self, names: Set[str], table: MemberTable) -> Iterator[StopRisk]:
         """Yield a risk unless too few voters would even run, which the common rules report."""
         running = {entry.name for entry in table.running_voters}
         if not running & names or table.count_spare_voters(running - names) < self.min_tolerance:
@@ -225,7 +223,7 @@ class ExternalRules(VotingRules):
         yield StopRisk.of(min(names), detail, reason, is_lasting, loses_majority=is_unavoidable)
 
 
-def _why_program_needs_member(name: str, table: MemberTable) -> Optional[Refusal]:
+def _why_program_needs_member(name: str, table: MemberTable) -> Refusal | None:
     """Return why the program's rules for stops also forbid the removal of a member."""
     facts = facts_of(table)
     if facts.blocked and name in table.running_member_names:
@@ -247,7 +245,7 @@ def _why_program_needs_member(name: str, table: MemberTable) -> Optional[Refusal
     return Refusal(". ".join(filter(None, (detail, entry.to_remove))), Reason.LAST_COPY)
 
 
-def _describe_joint_stop(names: AbstractSet[str], max_failures: Optional[int]) -> StopRisk:
+def _describe_joint_stop(names: Set[str], max_failures: int | None) -> StopRisk:
     cause = (
         f"only the quorum was checked for {abbreviate_names(names)} together. The program checks further needs, such "
         "as write concerns, for each member alone"
@@ -258,7 +256,7 @@ def _describe_joint_stop(names: AbstractSet[str], max_failures: Optional[int]) -
     return StopRisk.of(min(names), cause, loses=tuple(f"together:{name}" for name in sorted(names)))
 
 
-def _why_unsupported(operation: str, table: MemberTable) -> Optional[Refusal]:
+def _why_unsupported(operation: str, table: MemberTable) -> Refusal | None:
     if operation in facts_of(table).operations:
         return None
     detail = f"the program does not list {operation} in operations. Take this step by hand, or extend the program"

@@ -7,19 +7,17 @@ Each program is a single file that a user can also copy and adapt. They are in `
 that Ansible sends them to a remote host with the module.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from importlib.util import find_spec
-from typing import TYPE_CHECKING, Optional
+from typing import TYPE_CHECKING
 
 from ..._model.errors import MissingLibraryError
 
 if TYPE_CHECKING:
     from .programs import galera, mongodb, patroni  # noqa: F401  # pylint: disable=unused-import
 
-LIBRARIES: dict[str, Optional[str]] = {"galera": "pymysql", "mongodb": "pymongo", "patroni": None}
+LIBRARIES: dict[str, str | None] = {"galera": "pymysql", "mongodb": "pymongo", "patroni": None}
 """The library that each program needs."""
 
 # On a remote host, the directory is inside a zip file, from which Python can import a program but not run it by path.

@@ -3,15 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detects a cluster that has split into parts, each of which confirms a member list of its own. No I/O."""
 
-from __future__ import annotations
-
-from typing import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from ..._model.names import abbreviate_names
-from ..common.member_lists import MemberReport, R
+from ..common.member_lists import MemberReport
 
 
-def find_rivals(shown: MemberReport, reports: Iterable[R]) -> list[R]:
+def find_rivals[R: MemberReport](shown: MemberReport, reports: Iterable[R]) -> list[R]:
     """Return one confirmed report for each part of the cluster that shares no member with ``shown``, largest first.
 
     Lists that overlap are not a split, because they may have been read before and after a member left.

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns the program's replies into member reports, and adds their facts to the member table. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Set
 from dataclasses import dataclass, field, replace
 from statistics import multimode
-from typing import AbstractSet, Callable, Collection, Iterable, Iterator, Mapping, NamedTuple, Optional
+from typing import NamedTuple
 
 from ..._model.findings import Code, Finding, Refusal, fault_if, findings_with_code
 from ..._model.member_table import (
@@ -35,11 +34,11 @@ from .splits import describe_split, find_rivals
 class Report(MemberReport):
     """A node's report, with the ``reply`` that it was parsed from."""
 
-    position: Optional[int] = None
+    position: int | None = None
     reply: Json = field(default_factory=dict)
 
 
-Snapshot = ClusterSnapshot[Report]
+type Snapshot = ClusterSnapshot[Report]
 
 _STARTING = (
     "the cluster reports it as connected, so it may be starting or receiving a copy of the data. Wait, or check its log"
@@ -64,17 +63,17 @@ class Facts(NamedTuple):
     """
 
     operations: frozenset[str]
-    list_version: Optional[str]
+    list_version: str | None
     current: frozenset[str]
     behind: frozenset[str]
     without_data: frozenset[str]
-    min_copies: Optional[int]
+    min_copies: int | None
     groups: tuple[ReplicaGroup, ...]
     blocked: str
     warnings: Mapping[str, str]
     cannot_return: Mapping[str, str]
     signs_of_life: Mapping[str, str]
-    max_failures: Optional[int] = None
+    max_failures: int | None = None
 
 
 def facts_of(table: MemberTable) -> Facts:
@@ -91,7 +90,7 @@ def survives_voter_without_data(table: MemberTable) -> bool:
     return len(current_voters(table)) >= table.quorum_after_change(1)
 
 
-def count_spare_copies(table: MemberTable, without: AbstractSet[str] = frozenset()) -> int:
+def count_spare_copies(table: MemberTable, without: Set[str] = frozenset()) -> int:
     """Return how many more members with current data may fail without these members. Negative if too few are left."""
     facts = facts_of(table)
     if facts.min_copies is None:
@@ -151,7 +150,7 @@ def group_by_cluster_name(reports: Collection[Report]) -> Callable[[Report], Rep
     )
 
 
-def choose_report(reports: Iterable[Report]) -> Optional[Report]:
+def choose_report(reports: Iterable[Report]) -> Report | None:
     """Return the trusted report of the cluster that most listed nodes are in, however large the other clusters are.
 
     If that cluster is split, the report is from its largest part.
@@ -259,7 +258,7 @@ def with_shared_facts(snapshot: Snapshot) -> Snapshot:
     )
 
 
-def position_to_reach(snapshot: Snapshot) -> Optional[int]:
+def position_to_reach(snapshot: Snapshot) -> int | None:
     """Return the leader's position or, in a system without a leader, the highest position that was first read."""
     lead = leading_report(snapshot)
     reports = [one for one in snapshot.responding_reports.values() if one.proven and lead.leader in (None, one.id)]
@@ -506,7 +505,7 @@ def _find_unjoinable_nodes(table: MemberTable, snapshot: Snapshot) -> dict[str, 
     return {name: why for name, why in refusals.items() if why}
 
 
-def _why_node_is_not_added(name: str, snapshot: Snapshot) -> Optional[Refusal]:
+def _why_node_is_not_added(name: str, snapshot: Snapshot) -> Refusal | None:
     report = snapshot.foreign_nodes.get(name)
     if not report:
         if leading_report(snapshot).reply.get("add_before_start") and name in snapshot.refusing:
@@ -517,7 +516,7 @@ def _why_node_is_not_added(name: str, snapshot: Snapshot) -> Optional[Refusal]:
     return Refusal("; ".join(report.reply["problems"]), Reason.UNSUPPORTED) if report.reply.get("problems") else None
 
 
-def _why_learner_gets_no_vote(entry: MemberEntry, table: MemberTable, snapshot: Snapshot) -> Optional[Refusal]:
+def _why_learner_gets_no_vote(entry: MemberEntry, table: MemberTable, snapshot: Snapshot) -> Refusal | None:
     facts = facts_of(table)
     if entry.name in facts.behind:
         return Refusal("the learner gets its vote once it has caught up", Reason.CHANGING)

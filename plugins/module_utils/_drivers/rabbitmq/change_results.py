@@ -3,17 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Converts the result of an Erlang script that changes a RabbitMQ cluster into a readable outcome. No I/O."""
 
-from __future__ import annotations
-
 import logging
-from typing import Any, Optional, Sequence, Union
+from collections.abc import Sequence
+from typing import Any
 
 from ..._model.findings import Code
 from ..._model.names import abbreviate_names
 from ..._model.outcomes import Failed, Unknown
 from .replies import parse_queue_names
 
-FailedOrUnknown = Union[Failed, Unknown]
+type FailedOrUnknown = Failed | Unknown
 
 _MOST_ATOMS = 12
 _RETRY = "The next run tries again"
@@ -53,7 +52,7 @@ _NOT_CONNECTED = {"node_unreachable", "nodedown", "noconnection", "cannot_discov
 log = logging.getLogger(__name__)
 
 
-def parse_change_failure(result: Any, node: str) -> Optional[FailedOrUnknown]:
+def parse_change_failure(result: Any, node: str) -> FailedOrUnknown | None:
     """Return why a script failed to change the cluster, or None if it succeeded.
 
     :param node: the node that ran the script. Its log contains the script's result.

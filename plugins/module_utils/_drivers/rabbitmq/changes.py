@@ -6,10 +6,9 @@
 Each step is one Erlang script in ``scripts/``. The broker finishes a script even if the run that sent it is killed.
 """
 
-from __future__ import annotations
-
 import asyncio
-from typing import AbstractSet, Any, Callable, Optional, Sequence, cast
+from collections.abc import Callable, Sequence, Set
+from typing import Any, cast
 
 from ..._erldist.terms import Atom
 from ..._model.findings import Code
@@ -53,10 +52,10 @@ class MembershipChanger:
         self._queries = queries
         self._grow = grow
         self._may_lose = may_lose
-        self._layout_before_hand_on: Optional[NodesGroupedByCluster] = None
+        self._layout_before_hand_on: NodesGroupedByCluster | None = None
         self.warnings: list[str] = []
 
-    async def perform_action(self, action: Action, layout: NodesGroupedByCluster, staying: AbstractSet[str]) -> Outcome:
+    async def perform_action(self, action: Action, layout: NodesGroupedByCluster, staying: Set[str]) -> Outcome:
         """Perform one planned action. The caller then verifies the result on all members.
 
         :param layout: the nodes of the last observation, grouped into clusters.
@@ -80,7 +79,7 @@ class MembershipChanger:
         return outcome
 
     async def _add_node_to_cluster(
-        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, staying: AbstractSet[str]
+        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, staying: Set[str]
     ) -> Outcome:
         joins = node not in layout.statuses_of_confirmed_members
         if joins:
@@ -112,7 +111,7 @@ class MembershipChanger:
 
     async def _join_cluster(
         self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
-    ) -> Optional[FailedOrUnknown]:
+    ) -> FailedOrUnknown | None:
         # RabbitMQ resets the node even if the member that it should join does not run.
         if (await self._read_node_status(member.observer)).state != RUNNING:
             return Failed(f"RabbitMQ no longer runs on {member.observer}")
@@ -134,7 +133,7 @@ class MembershipChanger:
 
     async def _remove_replicas(
         self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, leaves: bool = False
-    ) -> Optional[FailedOrUnknown]:
+    ) -> FailedOrUnknown | None:
         """Remove a node from the replica lists of the queues whose data the node has lost."""
         inputs = {"leaves": leaves, "store": Atom(member.store), "timeout": _WAIT}
         running = layout.running_member_names
@@ -142,8 +141,8 @@ class MembershipChanger:
         return parse_change_failure(result, member.observer)
 
     async def _forget_other_wiped_members(
-        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, staying: AbstractSet[str]
-    ) -> Optional[FailedOrUnknown]:
+        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, staying: Set[str]
+    ) -> FailedOrUnknown | None:
         """Remove all other members that lost their disks, because Mnesia would confuse the joining node with them."""
         for other in sorted(layout.wiped_members - {node}) if member.store != KHEPRI else ():
             problem = await self._forget_wiped_member(other, member, layout, other not in staying)
@@ -154,7 +153,7 @@ class MembershipChanger:
 
     async def _forget_wiped_member(
         self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, leaves: bool
-    ) -> Optional[FailedOrUnknown]:
+    ) -> FailedOrUnknown | None:
         view = await self._read_node_status(node)
         if view.state != RUNNING or view.peers:
             return Failed("the node has stopped or joined a cluster since it was checked")
@@ -172,7 +171,7 @@ class MembershipChanger:
         return None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
 
     async def _hand_on_and_remove(
-        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, staying: AbstractSet[str]
+        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster, staying: Set[str]
     ) -> Outcome:
         """Give a running member's replicas to other members, or remove the member if that is done."""
         running = layout.running_member_names
@@ -224,7 +223,7 @@ class MembershipChanger:
         problem = None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
         return problem or Done()
 
-    def _check_for_data_loss(self, lost: Sequence[str]) -> Optional[FailedOrUnknown]:
+    def _check_for_data_loss(self, lost: Sequence[str]) -> FailedOrUnknown | None:
         unaccepted = [queue for queue in lost if not self._may_lose(queue)]
         return data_loss_failure(unaccepted) if unaccepted else None
 

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Queries a member about its cluster. The queries change nothing, and raise ``UnreachableError`` if they fail."""
 
-from __future__ import annotations
-
-from typing import AbstractSet, Any, Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence, Set
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
@@ -42,7 +41,7 @@ class ClusterQueries:
         self._members = members
         self._config = config
 
-    async def probe_reachable_peers(self, member: RabbitNodeStatus, running: AbstractSet[str]) -> RabbitNodeStatus:
+    async def probe_reachable_peers(self, member: RabbitNodeStatus, running: Set[str]) -> RabbitNodeStatus:
         """Make a member call its peers, and return the member's status with the peers that it reached."""
         seconds = self._config["timeout"]
         inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
@@ -58,7 +57,7 @@ class ClusterQueries:
         return bool(alarms == [])
 
     async def find_queues_at_risk(
-        self, member: RabbitNodeStatus, running: AbstractSet[str], node: str, is_emptied: bool = False
+        self, member: RabbitNodeStatus, running: Set[str], node: str, is_emptied: bool = False
     ) -> tuple[str, ...]:
         """Return the queues and streams that would lose their last replica or their quorum if a node were removed.
 
@@ -76,13 +75,13 @@ class ClusterQueries:
     async def read_replica_status(
         self,
         member: RabbitNodeStatus,
-        running: AbstractSet[str],
-        nodes: AbstractSet[str],
-        joining: AbstractSet[str] = frozenset(),
+        running: Set[str],
+        nodes: Set[str],
+        joining: Set[str] = frozenset(),
         room: Sequence[tuple[str, int]] = (),
-        unfit: AbstractSet[str] = frozenset(),
-        listed: AbstractSet[str] = frozenset(),
-        leaving: AbstractSet[str] = frozenset(),
+        unfit: Set[str] = frozenset(),
+        listed: Set[str] = frozenset(),
+        leaving: Set[str] = frozenset(),
     ) -> ReplicaStatus:
         """Return which of ``nodes`` lack queue replicas, and which existing replicas cannot vote.
 
@@ -117,7 +116,7 @@ class ClusterQueries:
             raise UnreachableError(evidence=describe_script_failure(error), code=Code.REQUEST_REFUSED) from None
 
 
-def build_host_probe_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:
+def build_host_probe_call(node: str, port: int | None, epmd_port: int, seconds: float) -> RemoteCall:
     """Build the remote call that makes a member probe another node's host, to find out whether that node still runs.
 
     :param port: the distribution port of all nodes, or None to look the port up in epmd.

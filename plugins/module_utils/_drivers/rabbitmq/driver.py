@@ -6,11 +6,10 @@
 The driver connects to all members as a hidden Erlang node. It uses neither the command line tools nor HTTP.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import AbstractSet, Callable, Iterable, Mapping, Sequence, Union, cast
+from typing import cast
 
 from ..._erldist.errors import BadRpc
 from ..._model.errors import ClusterError, UnreachableError
@@ -104,7 +103,7 @@ class RabbitDriver(BaseTableDriver[RabbitReport]):
             return Failed("no member responds")
         return await self._changes.perform_action(step.action, layout, self._staying)
 
-    def classify_change_error(self, error: Exception) -> Union[Failed, Unknown]:
+    def classify_change_error(self, error: Exception) -> Failed | Unknown:
         return Failed(describe_script_failure(error)) if isinstance(error, BadRpc) else Unknown(str(error))
 
     def node_connection_id(self, node: Node) -> str:
@@ -146,7 +145,7 @@ class RabbitDriver(BaseTableDriver[RabbitReport]):
         version = self.table.details[member].version if self.table and member in self.table.details else None
         return ServerProcess(await read_run_id(self._beam, member), version)
 
-    async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
+    async def hand_over(self, member: str, stopping: Set[str]) -> None:
         views = self._observer.layout.statuses_of_confirmed_members.values() if self._observer.layout else ()
         if refusal := await self._observer.releases.find_obstacle(views, FOR_MAINTENANCE):
             raise ClusterError(refusal.cause)

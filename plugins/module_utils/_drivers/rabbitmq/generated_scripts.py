@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """GENERATED from scripts/*.erl. DO NOT EDIT. To update, run: escript scripts/embed-erlang.escript"""
 
-from __future__ import annotations
-
 _SHARED = r"""
 F@add_lost_replicas = fun (Node, Queues) -> Lost = [{{resource, VHost, queue, Name}, binary_to_atom(NodeName, utf8)} ||
 [NodeName, VHost, Name] <- F@pending_replicas(), is_binary(NodeName)], Count = fun(Queue) -> length(lists:usort([Node |

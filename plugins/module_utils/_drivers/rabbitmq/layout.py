@@ -3,16 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Groups RabbitMQ nodes into clusters by their member lists, and chooses the cluster to manage. No I/O."""
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Mapping, Optional
 
 from .replies import Definition, RabbitNodeStatus
 
-Views = Mapping[str, RabbitNodeStatus]
+type Views = Mapping[str, RabbitNodeStatus]
 
 
 @dataclass(frozen=True)
@@ -112,7 +110,7 @@ class NodesGroupedByCluster:
         )
 
     @cached_property
-    def competing_cluster_node(self) -> Optional[RabbitNodeStatus]:
+    def competing_cluster_node(self) -> RabbitNodeStatus | None:
         """The status of a node in a second cluster that could equally be the one to keep, or None.
 
         The driver cannot choose between two clusters if they have the same size and either both or neither hold data. A

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Supports the maintenance of RabbitMQ nodes: checks which replicas have caught up, and drains and revives a node."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping, Sequence, Set
 from functools import partial
 from itertools import groupby
-from typing import AbstractSet, Any, Iterator, Mapping, Optional, Sequence, cast
+from typing import Any, cast
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
@@ -74,17 +73,17 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Repl
     )
 
 
-async def read_run_id(members: BeamMembers, node: str) -> Optional[str]:
+async def read_run_id(members: BeamMembers, node: str) -> str | None:
     """Return the id of RabbitMQ's top supervisor, which also changes with ``stop_app`` and ``start_app``."""
     try:
         pid = await members.call_member(node, RemoteCall("erlang", "whereis", [Atom("rabbit_sup")]))
-    except (UnreachableError, BadRpc):
+    except UnreachableError, BadRpc:
         return None
     return f"{pid.creation}.{pid.id}.{pid.serial}" if isinstance(pid, Pid) else None
 
 
 def _find_joint_risks(
-    statuses: Mapping[str, RabbitNodeStatus], groups: Sequence[ReplicaGroup], names: AbstractSet[str]
+    statuses: Mapping[str, RabbitNodeStatus], groups: Sequence[ReplicaGroup], names: Set[str]
 ) -> Iterator[StopRisk]:
     for name in sorted(names & statuses.keys()):
         alone = {risk.code for risk in find_stop_risks(name, statuses)}
@@ -142,7 +141,7 @@ def _parse_readiness(answer: Any) -> tuple[tuple[ReplicaGroup, ...], tuple[Repli
         rows, costs, suspended = answer
         groups = tuple(_parse_replica_group(*row) for row in rows)
         return groups, parse_replica_problems(costs), parse_node_names(suspended, "the query for drained nodes")
-    except (TypeError, ValueError, AttributeError):
+    except TypeError, ValueError, AttributeError:
         raise UnreachableError("the node returned a malformed list of queue replicas") from None
 
 

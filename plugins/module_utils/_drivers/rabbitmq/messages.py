@@ -6,12 +6,10 @@
 The advice never tells the operator to delete the only copy of any data.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
-from typing import Collection, Iterable, Iterator, Mapping, Optional, Sequence
 
 from ..._model.names import abbreviate_names
 from .replies import MNESIA, Definition, HandOnObstacle, RabbitNodeStatus, ReplicaProblem
@@ -240,7 +238,7 @@ def describe_equal_sized_clusters(main: RabbitNodeStatus, rival: RabbitNodeStatu
     )
 
 
-def describe_disagreement(one: RabbitNodeStatus, other: RabbitNodeStatus) -> Optional[str]:
+def describe_disagreement(one: RabbitNodeStatus, other: RabbitNodeStatus) -> str | None:
     """Describe how two running members disagree about the cluster, or return None if they agree."""
     names, advice = f"{one.observer} and {other.observer}", f'If this lasts, see "Partitions" in {GUIDE}'
     if one.members != other.members:
@@ -279,7 +277,7 @@ def describe_blocked_hand_on(obstacles: Iterable[HandOnObstacle], running: Mappi
     )
 
 
-def _describe_obstacle(found: Sequence[HandOnObstacle], view: Optional[RabbitNodeStatus]) -> str:
+def _describe_obstacle(found: Sequence[HandOnObstacle], view: RabbitNodeStatus | None) -> str:
     member, cause = found[0].member, found[0].cause
     if cause == "down" or not view:
         return f"{member} is down: start it"

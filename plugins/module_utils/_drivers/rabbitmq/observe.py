@@ -6,11 +6,9 @@
 The follow-up queries go only to members that have already responded, so the run waits for a frozen member only once.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Mapping, Optional, Sequence
 
 from ..._erldist.errors import HANDSHAKE, PORT
 from ..._io.net import DeadlinePassed, open_tcp_socket, resolve_host
@@ -42,7 +40,7 @@ class ClusterObserver:
     """
 
     def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[ConnectionPhase]) -> None:
-        self.layout: Optional[NodesGroupedByCluster] = None
+        self.layout: NodesGroupedByCluster | None = None
         self.releases = ReleaseCheck(queries.find_missing_functions)
         self._queries = queries
         self._has_lasting_alarm = False
@@ -77,7 +75,9 @@ class ClusterObserver:
             self.layout = None
             return Observation({}, unreachable)
         proved = await asyncio.gather(*(self._check_member_quorum(view, running) for view in running.values()))
-        self.layout = layout = await self._add_cluster_definitions(NodesGroupedByCluster(dict(zip(running, proved))))
+        self.layout = layout = await self._add_cluster_definitions(
+            NodesGroupedByCluster(dict(zip(running, proved, strict=True)))
+        )
         forgotten = layout.forgotten_nodes.union(
             name for name, view in inactive.items() if _has_stale_member_list(view, layout.reference_node_status)
         )
@@ -95,7 +95,7 @@ class ClusterObserver:
             departing, self._read_replica_status(layout, hosts, desired, terminating)
         )
         table = build_member_table(
-            layout, desired, dict(zip(leaving, found)), replicas, forgotten, self._has_lasting_alarm
+            layout, desired, dict(zip(leaving, found, strict=False)), replicas, forgotten, self._has_lasting_alarm
         )
         table = await self._refuse_unsupported_steps(table, layout, desired)
         return Observation(_mark_non_members_down(layout), unreachable, table)
@@ -141,7 +141,7 @@ class ClusterObserver:
         clusters = {(view.cluster_id, view.members): view for view in views if view.peers}
         if len(clusters) < 2 and not any(view.data or view.definitions for view in views):
             return layout
-        known = dict(zip(clusters, await asyncio.gather(*map(self._read_definitions, clusters.values()))))
+        known = dict(zip(clusters, await asyncio.gather(*map(self._read_definitions, clusters.values())), strict=True))
         return NodesGroupedByCluster(
             {
                 name: replace(view, definitions=known.get((view.cluster_id, view.members), view.definitions))
@@ -149,7 +149,7 @@ class ClusterObserver:
             }
         )
 
-    async def _read_definitions(self, member: RabbitNodeStatus) -> Optional[frozenset[Definition]]:
+    async def _read_definitions(self, member: RabbitNodeStatus) -> frozenset[Definition] | None:
         try:
             return await self._queries.read_definitions(member)
         except UnreachableError:
@@ -283,6 +283,6 @@ async def _is_host_up(host: str, port: int) -> bool:
             return True
     except ConnectionRefusedError:
         return True
-    except (OSError, DeadlinePassed, UnreachableError):
+    except OSError, DeadlinePassed, UnreachableError:
         pass
     return False

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options and capabilities of the driver ``rabbitmq``."""
 
-from __future__ import annotations
-
 from ..._model.options import DriverOptions, Option
 from ..common.beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
 

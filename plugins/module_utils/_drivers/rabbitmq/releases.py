@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The tested release series of RabbitMQ, and the check of any other series before a step."""
 
-from __future__ import annotations
-
-from typing import Awaitable, Callable, Iterable, Optional
+from collections.abc import Awaitable, Callable, Iterable
 
 from ..._model.errors import UnreachableError
 from ..._model.findings import Refusal
@@ -40,7 +38,7 @@ class ReleaseCheck:
         self._find_missing = find_missing
         self._missing: dict[tuple[str, tuple[str, ...]], tuple[str, ...]] = {}
 
-    async def find_obstacle(self, views: Iterable[RabbitNodeStatus], needed: tuple[str, ...]) -> Optional[Refusal]:
+    async def find_obstacle(self, views: Iterable[RabbitNodeStatus], needed: tuple[str, ...]) -> Refusal | None:
         for version, view in find_untested(views).items():
             if (version, needed) not in self._missing:
                 try:

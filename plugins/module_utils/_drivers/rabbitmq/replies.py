@@ -6,10 +6,9 @@
 Each parser raises ``UnreachableError`` if the reply has an unexpected shape.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
@@ -76,7 +75,7 @@ class ReplicaStatus:
     problems: tuple[ReplicaProblem, ...] = ()
     held: Mapping[str, Mapping[str, int]] = field(default_factory=dict, compare=False)
     incoming: Mapping[str, int] = field(default_factory=dict, compare=False)
-    tolerance: Optional[int] = None
+    tolerance: int | None = None
     obstacles: Mapping[str, tuple[HandOnObstacle, ...]] = field(default_factory=dict, compare=False)
     error: str = ""
 
@@ -100,7 +99,7 @@ class NodeSettings:
     cleanup_backend: str = ""
     cleanup_keeps: frozenset[str] = frozenset()
     own_alarms: frozenset[str] = frozenset()
-    free_bytes: Optional[int] = field(default=None, compare=False)
+    free_bytes: int | None = field(default=None, compare=False)
     can_drain: bool = True
     pauses_in_minority: bool = False
 
@@ -130,11 +129,11 @@ class RabbitNodeStatus(View):
     alarms: frozenset[str] = frozenset()
     drained: bool = False
     settings: NodeSettings = NodeSettings()
-    reached: Optional[frozenset[str]] = None
+    reached: frozenset[str] | None = None
     has_leader: bool = True
     data: frozenset[str] = frozenset()
     has_plugin_messages: bool = False
-    definitions: Optional[frozenset[Definition]] = None
+    definitions: frozenset[Definition] | None = None
     fingerprints: tuple[int, ...] = ()
 
     @property
@@ -295,6 +294,6 @@ def _parse_text(term: Any) -> str:
     try:
         if isinstance(term, (bytes, list)):
             return bytes(term).decode("utf-8", "replace")
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         pass
     raise UnreachableError("the node's reply has a value of the wrong type where text was expected")

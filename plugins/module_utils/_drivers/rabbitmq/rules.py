@@ -7,11 +7,10 @@ A node loses its contents when it joins, so the driver reports which nodes may j
 cluster keeps its quorum and loses no data.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from types import MappingProxyType
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from ..._model.findings import Refusal
 from ..._model.member_table import MemberEntry, MemberTable
@@ -73,12 +72,12 @@ class RabbitRules(VotingRules):
             add_replicas = Action(CONNECT, node, Reason.MISSING, choose_request_target(table, node), detail=detail)
             yield refuse_connect_for(node, obstacle) if obstacle else add_replicas
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+    def next_operation_for_node(self, verb: str, node: str, table: MemberTable | None) -> Operation:
         if verb != CONNECT:
             return Operation.FORGET
         return Operation.ADD_REPLICA if table and node in table.driver_data.needs_replicas else Operation.JOIN
 
-    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Refusal | None:
         table = observation.member_table
         if table and name in table.unremovable:
             return table.unremovable[name]
@@ -96,7 +95,7 @@ class RabbitRules(VotingRules):
 
     def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
-    ) -> Optional[Refusal]:
+    ) -> Refusal | None:
         """Apply ``min_tolerance`` to the members alone, so that a queue with few replicas does not lower it."""
         obstacle = super()._why_running_member_must_stay(entry, leaving, replace(table, data_tolerance=None))
         if obstacle:
@@ -109,8 +108,8 @@ class RabbitRules(VotingRules):
         return Refusal(cause, Reason.MIN_TOLERANCE) if cause else None
 
     def _why_node_may_not_join(
-        self, node: str, seed: Optional[str], discovery: Discovery, observation: Observation
-    ) -> Optional[Refusal]:
+        self, node: str, seed: str | None, discovery: Discovery, observation: Observation
+    ) -> Refusal | None:
         """Return the reason, if any, why an empty node may not join the cluster through the member ``seed`` now."""
         obstacle = self.why_all_removals_are_blocked(observation) or self._why_data_would_be_lost(node, observation)
         if not obstacle and not seed:
@@ -119,7 +118,7 @@ class RabbitRules(VotingRules):
             )
         return obstacle or _why_join_may_create_second_cluster(discovery, observation)
 
-    def _why_data_would_be_lost(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def _why_data_would_be_lost(self, name: str, observation: Observation) -> Refusal | None:
         """Return an obstacle if removing this member, or resetting this node for its join, would lose data."""
         table = observation.member_table
         passwords = table.driver_data.passwords.get(name, ()) if table else ()
@@ -135,7 +134,7 @@ class RabbitRules(VotingRules):
         advice = advice and f"The member can also leave without a loss. {advice}"
         return why_removal_would_lose_data(table.by_name[name].sole_replicas, self.accept_loss, advice)
 
-    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Refusal]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Refusal | None:
         table = observation.member_table
         if not table or action.observer not in table.running_member_names:
             return Refusal(
@@ -153,7 +152,7 @@ class RabbitRules(VotingRules):
         return self.why_all_removals_are_blocked(observation) or self._why_data_would_be_lost(action.node, observation)
 
 
-def _why_join_may_create_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Refusal]:
+def _why_join_may_create_second_cluster(discovery: Discovery, observation: Observation) -> Refusal | None:
     """Return an obstacle if a join would create a new cluster although one may already exist.
 
     An unresponsive node may belong to an existing cluster. So may a node that an incomplete discovery left out.

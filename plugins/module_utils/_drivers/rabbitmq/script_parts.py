@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the remote calls that run the driver's Erlang scripts on a broker, and describes their failures."""
 
-from __future__ import annotations
-
 import logging
 from typing import Any
 

@@ -6,9 +6,7 @@
 Each node has its own configuration, so a step is judged by the settings of the members that keep running.
 """
 
-from __future__ import annotations
-
-from typing import AbstractSet, Iterable, Iterator, Optional
+from collections.abc import Iterable, Iterator, Set
 
 from ..._model.findings import Refusal
 from ..._model.member_table import quorum_size
@@ -69,7 +67,7 @@ def find_dropped_messages(name: str, running: Views, classic: Iterable[ReplicaGr
         yield StopRisk.of(name, detail, loses=tuple(f"incoming:{queue.partition(':')[2]}" for queue in queues))
 
 
-def why_member_must_stay(name: str, running: Views) -> Optional[Refusal]:
+def why_member_must_stay(name: str, running: Views) -> Refusal | None:
     """Return why the settings forbid the removal of a member, which may be running or dead."""
     view = next((other for other in running.values() if other.observer != name), None)
     if view and view.settings.disc_nodes.intersection([name, *running]) == {name}:
@@ -84,7 +82,7 @@ def why_member_must_stay(name: str, running: Views) -> Optional[Refusal]:
     return None
 
 
-def why_node_has_no_room(view: RabbitNodeStatus, incoming: int) -> Optional[Refusal]:
+def why_node_has_no_room(view: RabbitNodeStatus, incoming: int) -> Refusal | None:
     """Return why a node may not join or receive ``incoming`` bytes of replicas now."""
     alarms, free = view.settings.own_alarms, view.settings.free_bytes
     if alarms:
@@ -102,7 +100,7 @@ def why_node_has_no_room(view: RabbitNodeStatus, incoming: int) -> Optional[Refu
     return None
 
 
-def advise_on_alarms(alarms: AbstractSet[str]) -> str:
+def advise_on_alarms(alarms: Set[str]) -> str:
     limits = " and ".join(_LIMITS.get(one, "its limit") for one in sorted(alarms))
     return f"Free the resource, or change {limits}, also in the node's configuration file"
 

@@ -6,10 +6,9 @@
 Each node has its own member list. The table blocks all changes unless the members have a quorum and their lists agree.
 """
 
-from __future__ import annotations
-
+from collections.abc import Collection, Iterator, Mapping
 from itertools import combinations
-from typing import Collection, Iterator, Mapping, NamedTuple, Optional
+from typing import NamedTuple
 
 from ..._model.findings import Code, Refusal, findings_with_code
 from ..._model.member_table import (
@@ -43,7 +42,7 @@ class DepartingMember(NamedTuple):
     """
 
     alive: str
-    sole_replicas: Optional[tuple[str, ...]] = ()
+    sole_replicas: tuple[str, ...] | None = ()
     is_unconfirmed: bool = False
 
 
@@ -125,7 +124,7 @@ def build_member_table(
     )
 
 
-def find_change_blocker(layout: NodesGroupedByCluster) -> Optional[Refusal]:
+def find_change_blocker(layout: NodesGroupedByCluster) -> Refusal | None:
     """Return the first reason why the member list may be wrong or must not be changed."""
     main, inside = layout.reference_node_status, layout.statuses_of_confirmed_members.values()
     for view in inside:
@@ -153,7 +152,7 @@ def find_change_blocker(layout: NodesGroupedByCluster) -> Optional[Refusal]:
     return first_blocker(partition)
 
 
-def _count_tolerated_failures(layout: NodesGroupedByCluster, replicas: ReplicaStatus) -> Optional[int]:
+def _count_tolerated_failures(layout: NodesGroupedByCluster, replicas: ReplicaStatus) -> int | None:
     """Return the failures that the replicated queues and the partition handling tolerate, or None for no limit.
 
     The number is never negative, because a queue without a quorum does not cost the cluster its quorum.
@@ -220,8 +219,8 @@ def _unjoinable_nodes(layout: NodesGroupedByCluster, departing: Mapping[str, Dep
 
 
 def _why_node_cannot_join(
-    view: RabbitNodeStatus, layout: NodesGroupedByCluster, departing: Optional[DepartingMember]
-) -> Optional[Refusal]:
+    view: RabbitNodeStatus, layout: NodesGroupedByCluster, departing: DepartingMember | None
+) -> Refusal | None:
     main = layout.reference_node_status
     if view.peers:
         return Refusal(
@@ -254,7 +253,7 @@ def _advise_on_copying(queues: Collection[str], replicas: ReplicaStatus) -> str:
     return ". ".join(step for step in steps if step) if few.union(one.queue for one in behind) >= set(queues) else ""
 
 
-def _build_table_entry(name: str, layout: NodesGroupedByCluster, departing: Optional[DepartingMember]) -> MemberEntry:
+def _build_table_entry(name: str, layout: NodesGroupedByCluster, departing: DepartingMember | None) -> MemberEntry:
     entry = MemberEntry(
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Queries a RabbitMQ node for its status and its member list."""
 
-from __future__ import annotations
-
-from typing import Sequence
+from collections.abc import Sequence
 
 from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection

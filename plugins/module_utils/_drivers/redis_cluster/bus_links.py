@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describes the cluster bus links between Redis nodes, so that the ones that are down can be explained. No I/O."""
 
-from __future__ import annotations
-
-from typing import Iterator, Mapping, Optional
+from collections.abc import Iterator, Mapping
 
 from ..._model.endpoints import Endpoint
 from ..common.member_lists import ClusterSnapshot
@@ -21,7 +19,7 @@ _TLS = PeerTls(
 )
 
 
-def read_bus_links(snapshot: ClusterSnapshot[NodeReport], has_driver_tls: bool) -> Optional[PeerLinks]:
+def read_bus_links(snapshot: ClusterSnapshot[NodeReport], has_driver_tls: bool) -> PeerLinks | None:
     """Return the links, or None if all members have theirs and no node is about to join."""
     names, reports = snapshot.member_names_by_id, snapshot.responding_reports
     members = {names[number]: report for number, report in reports.items()}
@@ -74,6 +72,6 @@ def _bus_endpoint(report: NodeReport) -> Endpoint:
     return Endpoint(host, report.own_cluster_nodes_line.bus_port)
 
 
-def _uses_tls(report: NodeReport) -> Optional[bool]:
+def _uses_tls(report: NodeReport) -> bool | None:
     """Return a node's tls-cluster, or None if it shows no settings. A build without TLS has no such setting."""
     return None if report.settings is None else report.settings.get("tls-cluster") == "yes"

@@ -6,12 +6,10 @@
 The driver locks the cluster and reads its state again before each change.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math
-from typing import Callable, Iterable, Mapping, Optional, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from ..._io.net import resolve_host
 from ..._model.addresses import canonical_ip
@@ -47,7 +45,7 @@ _HANDSHAKE = 3.0
 _FAILOVER = 6.0
 """Seconds to wait for one attempt at a failover. A replica gives up after 5 s."""
 
-Reports = Mapping[str, NodeReport]
+type Reports = Mapping[str, NodeReport]
 
 
 class ClusterChanger:
@@ -100,7 +98,9 @@ class ClusterChanger:
         names = {self._reports[name].id: name for name in members}
         pairs = find_unlinked_member_pairs({number: self._reports[name] for number, name in names.items()})
         others = sorted({other for _one, other in pairs})
-        commands = dict(zip(others, await asyncio.gather(*(self._build_meet_command(names[one]) for one in others))))
+        commands = dict(
+            zip(others, await asyncio.gather(*(self._build_meet_command(names[one]) for one in others)), strict=True)
+        )
         first = [(one, other) for one, other in pairs if self._shards.members[names[one]].primary == names[other]]
         for one, other in first:
             await self._connection_to_member(names[one]).run_status_commands([commands[other]])
@@ -222,7 +222,7 @@ class ClusterChanger:
             await self._run_with_retry(name, ("CLUSTER", "RESET", "HARD"))
         return await self._forget_member(name)
 
-    async def _explain_one_way_join(self, name: str) -> Optional[Outcome]:
+    async def _explain_one_way_join(self, name: str) -> Outcome | None:
         """Return the outcome of a join after which the node knows members, but no member knows the node."""
         own, *members = await asyncio.gather(*map(self._reread_member, [name, *self._running]))
         if not own or len(own.lines) == 1 or any(one and own.id in one.lines for one in members):
@@ -410,11 +410,11 @@ class ClusterChanger:
 
         async def read_nodes_and_check_condition() -> bool:
             reports = await asyncio.gather(*map(self._reread_member, names))
-            return all(reports) and holds({name: report for name, report in zip(names, reports) if report})
+            return all(reports) and holds({name: report for name, report in zip(names, reports, strict=True) if report})
 
         return await poll_until(read_nodes_and_check_condition, seconds)
 
-    async def _reread_member(self, name: str) -> Optional[NodeReport]:
+    async def _reread_member(self, name: str) -> NodeReport | None:
         try:
             report = await self._nodes.read_node_report(self._places[name])
         except UnreachableError:

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formats the redis-cli commands that messages give to the user. A command prompts for the password. No I/O."""
 
-from __future__ import annotations
-
 import re
 import shlex
-from typing import NamedTuple, Optional, Union
+from typing import NamedTuple
 
 _ADMINISTRATOR = '"${REDIS_ADMIN:-default}"'
 """The user for the commands that the manual's ACL rule does not allow to the driver's user."""
@@ -20,14 +18,14 @@ class Cli(NamedTuple):
     port: int = 0
     program: str = "redis-cli"
     tls_options: tuple[str, ...] = ()
-    username: Optional[str] = None
+    username: str | None = None
     has_login: bool = False
 
-    def command(self, *words: Union[str, int]) -> str:
+    def command(self, *words: str | int) -> str:
         """Return a command that the driver's user may run."""
         return self._format(shlex.quote(self.username or ""), *words)
 
-    def admin_command(self, *words: Union[str, int]) -> str:
+    def admin_command(self, *words: str | int) -> str:
         """Return a command that needs more permissions. Without ``words``, it opens a session."""
         return self._format(_ADMINISTRATOR, *words)
 
@@ -55,7 +53,7 @@ class Cli(NamedTuple):
         """How to save a replica's keys. While its link is down, a replica refuses redis-cli --rdb."""
         return f"run {self.admin_command('SAVE')}, and copy the RDB file out of the replica's directory"
 
-    def _format(self, user: str, *words: Union[str, int]) -> str:
+    def _format(self, user: str, *words: str | int) -> str:
         parts = [self.program, *map(shlex.quote, ("-h", self.host, "-p", str(self.port), *self.tls_options))]
         parts += ["--user", user] if self.username else []
         parts += ["--askpass"] if self.has_login else []

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derives the options of redis-cli from ``driver_config``. Paths become absolute, to work from any directory."""
 
-from __future__ import annotations
-
 import os
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from .cli import Cli
 

@@ -6,10 +6,8 @@
 A server that is listed twice also reports one id twice, but with the same ``run_id``.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from typing import Iterable, Mapping
 
 from ..._model.findings import Code, Finding
 from .replies import NodeReport

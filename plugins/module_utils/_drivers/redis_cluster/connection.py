@@ -6,11 +6,10 @@
 It speaks RESP2, the default of every server. redis-py has no public way to return an error reply unchanged.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
-from typing import Any, Callable, NamedTuple, Optional, Sequence, Union
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
 
 from ..._io.net import (
     DeadlinePassed,
@@ -38,7 +37,7 @@ _MAX_ERROR_LENGTH = 300
 _MAX_LINE_LENGTH = 2**16
 _MAX_DEPTH = 32
 
-Command = Sequence[Union[str, bytes, int]]
+type Command = Sequence[str | bytes | int]
 
 
 class NotConnectedError(UnreachableError):
@@ -66,9 +65,9 @@ class ConnectionSettings(NamedTuple):
     """The timeout, TLS settings and login for all nodes of a cluster. ``timeout`` is in seconds."""
 
     timeout: float
-    tls: Optional[TlsSettings] = None
-    username: Optional[str] = None
-    password: Optional[str] = None
+    tls: TlsSettings | None = None
+    username: str | None = None
+    password: str | None = None
 
     @property
     def credentials(self) -> tuple[str, ...]:
@@ -117,7 +116,7 @@ class NodeConnection:
         self.peer_ip = ""
         self._access = access
         self._names = names
-        self._streams: Optional[_Streams] = None
+        self._streams: _Streams | None = None
         self._has_answered = False
         self._in_use = asyncio.Lock()
 
@@ -155,11 +154,11 @@ class NodeConnection:
             return
         raise failure
 
-    async def call(self, *command: Union[str, bytes, int]) -> Any:
+    async def call(self, *command: str | bytes | int) -> Any:
         """Run one command and return its reply."""
         return (await self.run_pipeline([command]))[0]
 
-    async def run_status_commands(self, commands: Sequence[Command], timeout: Optional[float] = None) -> None:
+    async def run_status_commands(self, commands: Sequence[Command], timeout: float | None = None) -> None:
         """Run commands that reply with a status such as OK, and check each status."""
         self.check_statuses(await self.run_pipeline(commands, timeout))
 
@@ -170,7 +169,7 @@ class NodeConnection:
                 self.close()
                 raise self._build_protocol_error()
 
-    async def run_pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
+    async def run_pipeline(self, commands: Sequence[Command], timeout: float | None = None) -> list[Any]:
         """Send several commands in one pipeline, and return their replies.
 
         :raises UnreachableError: the connection is closed, or has just failed.
@@ -178,7 +177,7 @@ class NodeConnection:
         """
         return raise_first_refusal(await self.try_pipeline(commands, timeout))
 
-    async def try_pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
+    async def try_pipeline(self, commands: Sequence[Command], timeout: float | None = None) -> list[Any]:
         """Like :meth:`run_pipeline`, but return a ``CommandRefusedError`` as the reply of each command that failed."""
         seconds = timeout or self._access.timeout
         async with self._in_use:
@@ -198,7 +197,7 @@ class NodeConnection:
         self._has_answered = True
         return [
             self._build_command_error(command, reply.text) if isinstance(reply, _ErrorReply) else reply
-            for command, reply in zip(commands, replies)
+            for command, reply in zip(commands, replies, strict=False)
         ]
 
     def close(self) -> None:
@@ -332,7 +331,7 @@ async def _read_replies(stream: asyncio.StreamReader, count: int) -> list[Any]:
     return replies
 
 
-def _parse_one_line_reply(line: bytes) -> Union[int, bytes, _ErrorReply, None]:
+def _parse_one_line_reply(line: bytes) -> int | bytes | _ErrorReply | None:
     kind = line[:1]
     if kind == b":":
         return int(line[1:])

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Shows the shards and hash slots of a result's member table: columns, a bar and metrics."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping, Sequence
 from string import ascii_lowercase, ascii_uppercase
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from ..._model.display import Bar, BarSegment, Column, Sample, TableDisplay, format_bytes
 from ..._model.member_table import RUNS
@@ -46,7 +45,7 @@ class _Shard(NamedTuple):
     synced: Sequence[str]
 
 
-def build_display(table: MemberTableResult, display_names: Mapping[str, str]) -> Optional[TableDisplay]:
+def build_display(table: MemberTableResult, display_names: Mapping[str, str]) -> TableDisplay | None:
     """Return what reports show of the shards, or None for the table of another system."""
     if table["shards"] is None:
         return None
@@ -87,7 +86,7 @@ def _build_bar(shards: Sequence[_Shard], unserved: int, display_names: Mapping[s
         part = slot_set([(first, first + _SLOTS_PER_CHARACTER - 1)])
         return _UNSERVED if unserved & part else max(shards, key=lambda one: slot_count(one.slots & part)).letter
 
-    def build_segments(slots: int, group: Optional[int], letter: str, owner: str) -> Iterator[BarSegment]:
+    def build_segments(slots: int, group: int | None, letter: str, owner: str) -> Iterator[BarSegment]:
         for first, last in slot_ranges(slots):
             start, width = 100 * first / SLOT_COUNT, 100 * (last - first + 1) / SLOT_COUNT
             yield BarSegment(start, width, group, letter, f"slots {first}-{last}: {owner}")

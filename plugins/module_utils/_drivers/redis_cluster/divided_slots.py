@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describes the slots whose keys are divided between their owner and another primary. No I/O."""
 
-from __future__ import annotations
-
-from typing import Iterator
+from collections.abc import Iterator
 
 from .layout import Layout
 from .replies import StrayKeys

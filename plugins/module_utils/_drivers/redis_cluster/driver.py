@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``redis_cluster``, for Redis 7 and 8 and Valkey 8 and 9 in cluster mode."""
 
-from __future__ import annotations
-
 import asyncio
 import time
+from collections.abc import Callable, Collection, Mapping, Sequence, Set
 from dataclasses import replace
-from typing import AbstractSet, Callable, Collection, Mapping, Optional, Sequence, Union
 
 from ..._model.findings import Code, Finding, Refusal, findings_with_code
 from ..._model.harm import DataLoss
@@ -89,7 +87,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         self._mover = SlotMover(self._nodes.access)
         self._losses: list[DataLoss] = []
         self._has_changed = False
-        self._planned_on: Optional[MemberTable] = None
+        self._planned_on: MemberTable | None = None
 
     def start_run(self) -> None:
         super().start_run()
@@ -111,7 +109,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         self._has_changed = True
         return await self._perform_step(step.action, self.table)
 
-    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+    def classify_change_error(self, error: Exception) -> Failed | RetryableRefusal | Unknown:
         if isinstance(error, CommandRefusedError) and error.code == "LOADING":
             return RetryableRefusal(str(error))  # a drained primary turns into a replica at once
         if isinstance(error, NotConnectedError):
@@ -149,7 +147,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         completed = snapshot.with_reports({**{one.id: one for one in await asyncio.gather(*checks)}, **replicas})
         return replace(completed, ports=ports, foreign_nodes={**outside, **clones})
 
-    def read_peer_links(self, snapshot: ClusterSnapshot[NodeReport]) -> Optional[PeerLinks]:
+    def read_peer_links(self, snapshot: ClusterSnapshot[NodeReport]) -> PeerLinks | None:
         return read_bus_links(snapshot, bool(self._nodes.access.tls))
 
     def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
@@ -224,7 +222,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         report = self._responding[member][1] if member in self._responding else None
         return ServerProcess(report.info.get("run_id"), report.details.version) if report else ServerProcess()
 
-    async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
+    async def hand_over(self, member: str, stopping: Set[str]) -> None:
         """Fail over to a replica. The primary pauses writes until the replica has caught up, so no write is lost."""
         heir = get_layout(self.table).heir_outside(member, stopping) if self.table else None
         if not self.table or not heir:
@@ -251,7 +249,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             self._next_failover[member] = time.monotonic() + 2 * get_layout(self.table).servers[member].node_timeout
             raise CommandRefusedError(outcome.reason)
 
-    async def _why_failover_is_too_early(self, replica: str, table: MemberTable) -> Optional[str]:
+    async def _why_failover_is_too_early(self, replica: str, table: MemberTable) -> str | None:
         if not await self._nodes.may_reuse_election(self._responding[replica][0], get_layout(table).servers[replica]):
             return None
         return (
@@ -279,7 +277,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
                 await self._perform_step(action, table)
         return not left
 
-    async def _lock_cluster(self) -> Optional[Refusal]:
+    async def _lock_cluster(self) -> Refusal | None:
         members = self.table.running_member_names if self.table else ()
         holder = await self._nodes.lock_cluster(
             node
@@ -290,7 +288,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             Refusal(f"another controller, at {holder}, is changing this cluster", Reason.CHANGING) if holder else None
         )
 
-    async def _wait_until_action_is_allowed(self, action: Action) -> Optional[Refusal]:
+    async def _wait_until_action_is_allowed(self, action: Action) -> Refusal | None:
         """Poll the cluster until the action is safe. Return the obstacle if it is permanent or the wait times out."""
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
@@ -334,7 +332,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return await (changes.finish_migration(interrupted) if interrupted else changes.rebalance_slots(name))
 
 
-def _member_id_and_is_dead(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
+def _member_id_and_is_dead(table: MemberTable | None, name: str) -> tuple[str, bool] | None:
     """Return a member's id and whether it is dead, or None if the table has no member of this name.
 
     If either value has changed since planning, the member's removal must not go ahead.

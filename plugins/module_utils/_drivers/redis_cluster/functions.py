@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copies function libraries to a primary that is about to get slots. Redis replicates them only within a shard."""
 
-from __future__ import annotations
-
 from .connection import CommandRefusedError
 from .key_transfer import MigrationEndpoint
 from .replies import LIST_LIBRARIES, parse_libraries

@@ -7,16 +7,14 @@ A shard returns only to its former primary. Another replica may have won an elec
 cannot elect a node again within four node timeouts. A former primary that was not restarted may have won one too.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import Collection, Mapping
+from collections.abc import Collection, Mapping
 
 from ..._model.readiness import HandBack
 from .health import count_spare_places, why_failover_is_unsafe
 from .layout import Layout
 
-Moves = Mapping[str, str]
+type Moves = Mapping[str, str]
 """The replica that takes over from each primary."""
 
 
@@ -59,7 +57,7 @@ def _choose_moves(layout: Layout, moves: Moves, former: tuple[int, int]) -> Move
     """
 
     def is_as_good(own: Moves, others: Moves) -> bool:
-        ratings = zip(_rate_placement(layout, own), _rate_placement(layout, others), former)
+        ratings = zip(_rate_placement(layout, own), _rate_placement(layout, others), former, strict=False)
         return all(rating >= min(other, enough) for rating, other, enough in ratings)
 
     chosen = dict(moves)

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describes what reduces the fault tolerance of a Redis Cluster, and the remedies. No I/O."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate
-from typing import Iterator, Mapping, Optional, Sequence
 
 from ..._model.member_table import RUNS, MemberEntry, quorum_size
 from ..._model.names import abbreviate_names
@@ -110,7 +108,7 @@ def describe_open_slots(layout: Layout) -> str:
     return f"{fact}. A run continues it"
 
 
-def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: Optional[int]) -> Iterator[str]:
+def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: int | None) -> Iterator[str]:
     """Yield the problems that keep the cluster from being whole. ``replicas``: the option of that name."""
     if not layout.slot_counts_by_primary:
         return

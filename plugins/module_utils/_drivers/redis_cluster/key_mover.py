@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Empties open slots in small rounds, and checks before each round that its keys can move without harm."""
 
-from __future__ import annotations
-
 import math
+from collections.abc import Iterator, Mapping, Sequence, Set
 from contextlib import suppress
-from typing import AbstractSet, Iterator, Mapping, Optional, Sequence
 
 from ..._model.errors import ClusterError
 from ..common.polling import poll_until
@@ -41,7 +39,7 @@ class KeyMover:
         self._limit = limit
         self._sender, self._receiver = transfer.sender, transfer.receiver
 
-    async def check_keys(self, size: int, largest: Optional[Key]) -> None:
+    async def check_keys(self, size: int, largest: Key | None) -> None:
         """Read both primaries, and raise ``CommandRefusedError`` unless keys of this total size can move."""
         await self.audit.read_counters()
         self.audit.check_that_nothing_was_lost()
@@ -49,9 +47,7 @@ class KeyMover:
         if problem:
             raise CommandRefusedError(f"the migration to {self._receiver.server.name} was stopped: {problem}")
 
-    async def empty_slots(
-        self, slots: Sequence[int], replaceable: AbstractSet[int], measured: Sequence[Key] = ()
-    ) -> None:
+    async def empty_slots(self, slots: Sequence[int], replaceable: Set[int], measured: Sequence[Key] = ()) -> None:
         """Move keys until the sender reports the slots as empty in every database.
 
         The slots cannot fill up again, because Redis creates the new keys of an open slot on the other primary.
@@ -107,7 +103,7 @@ class KeyMover:
             with suppress(ClusterError):
                 self.do_replicas_lag = not await poll_until(have_all_caught_up, _REPLICATION, 0.005)
 
-    async def _send_in_rounds(self, keys: Sequence[Key], replaceable: AbstractSet[int]) -> list[Key]:
+    async def _send_in_rounds(self, keys: Sequence[Key], replaceable: Set[int]) -> list[Key]:
         """Send keys that have just been measured. Return the keys of each call that met a key on both primaries."""
         refused: list[Key] = []
         for number, part in enumerate(_split_into_rounds(keys)):

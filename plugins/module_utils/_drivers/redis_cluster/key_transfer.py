@@ -6,11 +6,10 @@
 Keys travel directly between the two nodes. The driver holds only the key names, a limited number at a time.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Iterator, Sequence, Set
 from itertools import accumulate, groupby
-from typing import AbstractSet, Any, Iterable, Iterator, NamedTuple, Optional, Sequence, Union
+from typing import Any, NamedTuple
 
 from .connection import (
     BUS_OFFSET,
@@ -65,7 +64,7 @@ class MigrationEndpoint(NamedTuple):
         return sorted({0, *count_keys_by_database(await self.read_info("keyspace"))})
 
     async def try_in_database(
-        self, database: int, commands: Sequence[Command], timeout: Optional[float] = None
+        self, database: int, commands: Sequence[Command], timeout: float | None = None
     ) -> list[Any]:
         """Run commands in a database and return their replies or errors. The connection stays in database 0."""
         if not database:
@@ -79,7 +78,7 @@ class MigrationEndpoint(NamedTuple):
 
     async def count_keys_by_slot(self, slots: Sequence[int]) -> dict[int, int]:
         counts = [await self.count_keys_in_database(database, slots) for database in await self.databases()]
-        return dict(zip(slots, map(sum, zip(*counts))))
+        return dict(zip(slots, map(sum, zip(*counts, strict=False)), strict=False))
 
     async def count_keys_in_database(self, database: int, slots: Sequence[int]) -> list[int]:
         counts = raise_first_refusal(await self.try_in_database(database, count_commands(slots)))
@@ -129,7 +128,7 @@ class KeyTransfer:
         self._databases = {0}
 
     async def list_keys(
-        self, slots: Sequence[int], limit: int, skipped: AbstractSet[tuple[int, bytes]] = frozenset()
+        self, slots: Sequence[int], limit: int, skipped: Set[tuple[int, bytes]] = frozenset()
     ) -> list[Key]:
         """Return the sender's first keys in these slots, in all databases, without their sizes.
 
@@ -139,7 +138,7 @@ class KeyTransfer:
         keys: list[Key] = []
         for database in await self.sender.databases():
             left, wanted = limit + len(skipped), {}
-            for slot, count in zip(slots, await self.sender.count_keys_in_database(database, slots)):
+            for slot, count in zip(slots, await self.sender.count_keys_in_database(database, slots), strict=False):
                 if count and left:
                     wanted[slot] = min(count, left)
                     left -= wanted[slot]
@@ -147,7 +146,7 @@ class KeyTransfer:
             replies = raise_first_refusal(await self.sender.try_in_database(database, commands))
             keys += [
                 Key(database, slot, name, 0)
-                for slot, names in zip(wanted, map(parse_keys, replies))
+                for slot, names in zip(wanted, map(parse_keys, replies), strict=False)
                 for name in names
                 if (database, name) not in skipped
             ]
@@ -195,7 +194,7 @@ class KeyTransfer:
             return await self._read_sizes(database, names, *_EXACT)
         sizes = await self._read_sizes(database, names)
         movable = [name for name in names if sizes[name] <= self.size_limit]
-        totals = dict(zip(movable, accumulate(sizes[name] for name in movable)))
+        totals = dict(zip(movable, accumulate(sizes[name] for name in movable), strict=True))
         for _number, group in groupby(movable, key=lambda name: totals[name] // _BYTES_PER_PIPELINE):
             sizes.update(await self._read_sizes(database, list(group), *_EXACT))
         return sizes
@@ -207,7 +206,7 @@ class KeyTransfer:
         replies = await self.sender.try_in_database(database, commands)
         raise_first_refusal([one for one in replies if getattr(one, "code", "") not in _KEY_IS_GONE])
         sizes = replies[1::2] if self._is_importing else replies
-        return {name: size if isinstance(size, int) else 0 for name, size in zip(names, sizes)}
+        return {name: size if isinstance(size, int) else 0 for name, size in zip(names, sizes, strict=False)}
 
     async def send(self, keys: Sequence[Key], *options: str) -> bool:
         """Run one MIGRATE command, and return False if none of the keys exists.
@@ -219,7 +218,7 @@ class KeyTransfer:
         timeout = server.node_timeout / 2
         if keys[0].size >= BYTES_PER_CALL:
             timeout = max(timeout, MIGRATE_TIMEOUT)
-        command: list[Union[str, bytes, int]] = ["MIGRATE", self._ip, self._port, "", database, int(timeout * 1000)]
+        command: list[str | bytes | int] = ["MIGRATE", self._ip, self._port, "", database, int(timeout * 1000)]
         command += [*options, *(("AUTH2", *login) if login else ()), "KEYS", *(key.name for key in keys)]
         (reply,) = await self.sender.try_in_database(database, [command], MIGRATE_TIMEOUT + timeout)
         if isinstance(reply, CommandRefusedError):

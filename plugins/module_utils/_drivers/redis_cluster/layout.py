@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The shards of a Redis Cluster together with the servers that hold them, and queries on both. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Set
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import AbstractSet, Mapping, Optional
 
 from ..._model.member_table import MemberTable
 from ..._model.results import ShardResult
@@ -41,7 +39,7 @@ class Layout:
     uncovered: int = 0
     unassigned: int = 0
     cut_off: tuple[str, ...] = ()
-    interrupted: Optional[Migration] = None
+    interrupted: Migration | None = None
     resharding: str = ""
     unsettled: str = ""
     servers: Mapping[str, Server] = field(default_factory=dict, compare=False)
@@ -104,7 +102,7 @@ class Layout:
         """Return the replicas that could take over from a running primary without a loss."""
         return [one for one in self.synced_replicas_of_primary(primary) if not self.why_replica_cannot_take_over(one)]
 
-    def heir_outside(self, primary: str, stopping: AbstractSet[str]) -> Optional[str]:
+    def heir_outside(self, primary: str, stopping: Set[str]) -> str | None:
         """Return the replica that takes over from a running primary while these members stop."""
         heirs = (self.members[primary].heir, *sorted(self.possible_heirs(primary)))
         return next((one for one in heirs if one and one not in stopping), None)
@@ -115,7 +113,7 @@ class Layout:
         refusal = refuse_doubts(doubt_failover(*pair), self.accept_loss)
         return describe_missing_users(*pair) or (refusal.cause if refusal else "")
 
-    def find_peer_with_newer_address(self, name: str) -> Optional[str]:
+    def find_peer_with_newer_address(self, name: str) -> str | None:
         """Return a peer of a running member that gives clients an address at which no peer knows the member.
 
         Without cluster-announce-ip, a node learns its own address only from CLUSTER MEET, and keeps it in nodes.conf.

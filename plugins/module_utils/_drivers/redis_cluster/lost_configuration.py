@@ -8,11 +8,9 @@ key, with configuration epoch 0. If it then meets a node that claims the same sl
 deletes its keys of that slot. So the advice introduces only nodes whose claims cannot lose.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import combinations
-from typing import Iterable, Mapping, Optional, Sequence
 
 from ..._model.findings import Code, Finding
 from ..._model.names import abbreviate_names, natural_sorted
@@ -148,7 +146,7 @@ def _advise_on_owned_slots(
     )
 
 
-def _find_replica(primary: str, reports: Mapping[str, NodeReport]) -> Optional[str]:
+def _find_replica(primary: str, reports: Mapping[str, NodeReport]) -> str | None:
     replicas = [name for name, one in reports.items() if one.own_cluster_nodes_line.primary == primary]
     return _choose_newest({name: reports[name] for name in replicas}) if replicas else None
 

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines what it would cost to stop each member of a Redis Cluster. No I/O."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Set
 from dataclasses import replace
 from functools import partial
-from typing import AbstractSet, Iterator
 
 from ..._model.member_table import MemberTable
 from ..._model.readiness import ReplicaGroup, ReplicationState, StopRisk
@@ -77,7 +75,7 @@ def _misdirection_risks(layout: Layout) -> Iterator[StopRisk]:
             yield StopRisk.of(name, found.message, Reason.DATA)
 
 
-def _joint_risks(layout: Layout, owners: AbstractSet[str], names: AbstractSet[str]) -> Iterator[StopRisk]:
+def _joint_risks(layout: Layout, owners: Set[str], names: Set[str]) -> Iterator[StopRisk]:
     """Yield the risks for the shards of which several members stop."""
     for owner in sorted(owners):
         shard = {owner, *layout.replicas_of_primary(owner)}

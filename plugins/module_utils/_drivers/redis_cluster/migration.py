@@ -8,11 +8,10 @@ never undone: its keys could return only after the source has closed it, and a c
 copy of a key that is still on the target. Such a slot stays open, so that clients find every key.
 """
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Mapping, Sequence
 from itertools import accumulate
-from typing import Mapping, NamedTuple, NoReturn, Optional, Sequence
+from typing import NamedTuple, NoReturn
 
 from ..._model.errors import ClusterError
 from ..common.polling import poll_until
@@ -60,7 +59,7 @@ class KeyMigration:
     ) -> None:
         self.moved = 0
         self.audits: list[MoveAudit] = []
-        self.survey: Optional[SlotSurvey] = None
+        self.survey: SlotSurvey | None = None
         self._source = source
         self._target = target
         self._access = access

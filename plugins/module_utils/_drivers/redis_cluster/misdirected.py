@@ -8,9 +8,8 @@ repairs both, but the replica then drops any data that the primary lacks. So doe
 primary on the cluster bus.
 """
 
-from __future__ import annotations
-
-from typing import Iterator, NamedTuple, Optional
+from collections.abc import Iterator
+from typing import NamedTuple
 
 from ..._model.endpoints import Endpoint
 from .layout import Layout
@@ -27,7 +26,7 @@ class Misdirection(NamedTuple):
     ``may_have_only_copy``: whether the replica may have keys that the primary lacks.
     """
 
-    primary: Optional[str]
+    primary: str | None
     cause: str
     remedy: str
     may_have_only_copy: bool = False
@@ -42,7 +41,7 @@ def find_misdirected_replicas(layout: Layout) -> dict[str, Misdirection]:
     return {name: one for name, one in found.items() if one}
 
 
-def find_misdirection(layout: Layout, name: str) -> Optional[Misdirection]:
+def find_misdirection(layout: Layout, name: str) -> Misdirection | None:
     """Return what is wrong with the source of a running member's replication, or None if nothing is."""
     chain = _follow_primaries(layout, name)
     if not chain:

@@ -6,19 +6,18 @@
 The evidence is the number of keys on both primaries, and their counters in INFO before and after the move.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from typing import Iterator, Mapping, NamedTuple
+from typing import NamedTuple
 
 from ..._model.errors import ClusterError
 from .connection import CommandRefusedError
 from .key_transfer import MigrationEndpoint
 from .replies import counted_memory, info_number
 
-Info = Mapping[str, str]
+type Info = Mapping[str, str]
 
 _SECTIONS = ("memory", "stats", "replication", "keyspace", "commandstats")
 _CALLS = re.compile("calls=([0-9]+)")
@@ -103,7 +102,7 @@ class MoveAudit:
         async def read_receiver() -> None:
             try:
                 info = await self._receiver.read_info(*_SECTIONS)
-            except (ClusterError, ValueError):
+            except ClusterError, ValueError:
                 self._is_receiver_lost = True
                 raise
             self.on_receiver, self._is_receiver_lost = NodeActivity(self.on_receiver.before or info, info), False

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks, before the first slot moves, that the receiving primaries can hold and serve the keys. No I/O."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import Optional, Sequence
+from collections.abc import Sequence
 
 from ..._model.findings import Refusal
 from ..._model.reasons import Reason
@@ -18,7 +16,7 @@ from .server import describe_missing_users, why_data_cannot_be_loaded
 from .shards import slot_count
 
 
-def why_slots_may_not_move(layout: Layout, moves: Sequence[SlotMove], new_replicas: int = 0) -> Optional[Refusal]:
+def why_slots_may_not_move(layout: Layout, moves: Sequence[SlotMove], new_replicas: int = 0) -> Refusal | None:
     """Return why a series of slot migrations would lose keys, lose service or fail.
 
     The keys are taken to be spread evenly over the slots. Each batch is measured again before it moves.
@@ -45,7 +43,7 @@ def why_slots_may_not_move(layout: Layout, moves: Sequence[SlotMove], new_replic
     )
 
 
-def _why_receiver_is_unfit(layout: Layout, move: SlotMove, new_replicas: int) -> Optional[Refusal]:
+def _why_receiver_is_unfit(layout: Layout, move: SlotMove, new_replicas: int) -> Refusal | None:
     source, target = layout.servers[move.source], layout.servers[move.target]
     obstacle = why_data_cannot_be_loaded(target, source)
     if obstacle:

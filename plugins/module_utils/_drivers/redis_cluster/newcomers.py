@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Distinguishes a listed node whose join stopped halfway from a node that must not join. No I/O."""
 
-from __future__ import annotations
-
-from typing import AbstractSet
+from collections.abc import Set
 
 from ..._model.findings import Refusal
 from ..._model.reasons import Reason
@@ -13,7 +11,7 @@ from .replies import NodeReport
 from .shards import describe_slots
 
 
-def is_half_joined(report: NodeReport, member_ids: AbstractSet[str]) -> bool:
+def is_half_joined(report: NodeReport, member_ids: Set[str]) -> bool:
     """Return True if a node is empty and knows members of this cluster, none of which knows the node.
 
     CLUSTER MEET ends like this if the members cannot connect to the node's bus port. The node may also list members

@@ -3,16 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Connects to the nodes of a Redis Cluster, reads their state, and holds the lock that excludes concurrent runs."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random
 import re
 import secrets
+from collections.abc import Iterable, Mapping
 from contextlib import closing
 from dataclasses import replace
-from typing import Any, Iterable, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import try_parse_endpoint
@@ -146,7 +145,7 @@ class RedisNodes:
         age = re.search(rb" age=(\d{1,12}) ", clients) if isinstance(clients, bytes) else None
         return not age or int(age[1]) < 4 * replica.node_timeout
 
-    async def lock_cluster(self, nodes: Iterable[Node]) -> Optional[str]:
+    async def lock_cluster(self, nodes: Iterable[Node]) -> str | None:
         """Lock the cluster against concurrent runs, including runs that use another state directory.
 
         A run sets a special client name on its connections to the primaries, and then checks that no other client has
@@ -171,7 +170,7 @@ class RedisNodes:
         async def release_node_lock(connection: NodeConnection) -> None:
             try:
                 await connection.call("CLIENT", "SETNAME", "")
-            except (UnreachableError, CommandRefusedError):
+            except UnreachableError, CommandRefusedError:
                 connection.close()
 
         locked, self._locked = self._locked, set()
@@ -182,7 +181,7 @@ class RedisNodes:
         for place in self._connections.keys() - set(map(self.node_connection_id, nodes)):
             self._connections.pop(place).close()
 
-    async def _find_other_lock_holder(self, connection: NodeConnection) -> Optional[str]:
+    async def _find_other_lock_holder(self, connection: NodeConnection) -> str | None:
         commands = [("CLIENT", "SETNAME", self._lock_name), ("CLIENT", "LIST", "TYPE", "normal")]
         try:
             _named, clients = await connection.run_pipeline(commands)
@@ -252,7 +251,7 @@ def _check_server(connection: NodeConnection, info: Mapping[str, str]) -> None:
         raise NoReplyError(problem[0], code=Code.UNSUPPORTED_SERVER, evidence=str(connection), remedy=problem[1])
 
 
-async def _is_locked(connection: NodeConnection) -> Optional[bool]:
+async def _is_locked(connection: NodeConnection) -> bool | None:
     """Return whether any controller holds the lock on a node, or None if the account may not list clients."""
     (clients,) = await connection.try_pipeline([("CLIENT", "LIST", "TYPE", "normal")])
     return bool(_LOCK_HOLDER.search(clients.decode("utf-8", "replace"))) if isinstance(clients, bytes) else None

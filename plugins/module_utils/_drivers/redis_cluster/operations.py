@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The membership operations that only Redis Cluster has."""
 
-from __future__ import annotations
-
 from ..._model.reasons import BaseOperation
 
 

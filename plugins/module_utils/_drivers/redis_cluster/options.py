@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options and capabilities of the driver ``redis_cluster``."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ..._model.addresses import normalize_host
 from ..._model.errors import OptionError

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Assigns hash slots and replicas to the primaries of a sharded cluster, for both planning and execution."""
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence, Set
 from dataclasses import replace
-from typing import AbstractSet, Callable, Container, Iterable, Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from .layout import Layout
 from .shards import SLOT_COUNT, ShardMember, slot_count, take_highest_numbered_slots
@@ -97,7 +96,7 @@ def has_too_few_slots(count: int, primaries: int) -> bool:
     return count < int(SLOT_COUNT // primaries * (1 - _IMBALANCE))
 
 
-def next_rebalancing_move(shards: Layout, target: str, receivers: Iterable[str]) -> Optional[SlotMove]:
+def next_rebalancing_move(shards: Layout, target: str, receivers: Iterable[str]) -> SlotMove | None:
     """Return the next slot migration to the primary ``target``, or None if it already has its share of the slots.
 
     :param receivers: all primaries that are to own slots, including those that have none yet.
@@ -113,7 +112,7 @@ def next_rebalancing_move(shards: Layout, target: str, receivers: Iterable[str])
     )
 
 
-def next_draining_move(shards: Layout, source: str, targets: AbstractSet[str]) -> SlotMove:
+def next_draining_move(shards: Layout, source: str, targets: Set[str]) -> SlotMove:
     """Return the next slot migration away from the primary ``source``, keeping the other primaries balanced."""
     counts = sorted((shards.slot_counts_by_primary[name], name) for name in targets)
     left = shards.slot_counts_by_primary[source]
@@ -122,7 +121,7 @@ def next_draining_move(shards: Layout, source: str, targets: AbstractSet[str]) -
     return SlotMove(source, target, take_highest_numbered_slots(shards.members[source].slots, level - count))
 
 
-def all_draining_moves(shards: Layout, source: str, targets: AbstractSet[str]) -> list[SlotMove]:
+def all_draining_moves(shards: Layout, source: str, targets: Set[str]) -> list[SlotMove]:
     return _predict_moves(
         shards, lambda now: next_draining_move(now, source, targets) if now.members[source].slots else None
     )
@@ -132,7 +131,7 @@ def all_rebalancing_moves(shards: Layout, target: str, receivers: Sequence[str])
     return _predict_moves(shards, lambda now: next_rebalancing_move(now, target, receivers))
 
 
-def _predict_moves(shards: Layout, next_move: Callable[[Layout], Optional[SlotMove]]) -> list[SlotMove]:
+def _predict_moves(shards: Layout, next_move: Callable[[Layout], SlotMove | None]) -> list[SlotMove]:
     moves: list[SlotMove] = []
     while True:
         move = next_move(shards)

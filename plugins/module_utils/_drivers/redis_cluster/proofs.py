@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the proofs that a step lacks. Each has its own name in ``policy.accept_loss``. No I/O."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex
-from typing import Iterable, Iterator, NamedTuple, Optional, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from ..._model.findings import Refusal
 from ..._model.reasons import Reason
@@ -16,7 +15,7 @@ from ..._rules.base import escape_data_name, is_data_loss_accepted
 from .server import Server
 
 _ALLOW_CONFIG = "Allow CONFIG GET (+config|get)"
-_FSYNC: dict[Optional[str], int] = {"no": 0, "everysec": 1, "always": 2}
+_FSYNC: dict[str | None, int] = {"no": 0, "everysec": 1, "always": 2}
 
 
 class Doubt(NamedTuple):
@@ -31,7 +30,7 @@ class Doubt(NamedTuple):
         return f"{self.kind}:{self.server.name}"
 
 
-def refuse_doubts(doubts: Iterable[Doubt], accept_loss: Sequence[str]) -> Optional[Refusal]:
+def refuse_doubts(doubts: Iterable[Doubt], accept_loss: Sequence[str]) -> Refusal | None:
     """Return one refusal for all doubts that the user has not accepted, or None if there are none."""
     causes = {one.name: one.cause for one in doubts if not is_data_loss_accepted(one.name, accept_loss)}
     override = json.dumps({"converge_policy_override": {"accept_loss": [*accept_loss, *map(escape_data_name, causes)]}})

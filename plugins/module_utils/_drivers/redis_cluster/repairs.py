@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines whether a Redis Cluster is fit for changes, and plans the repair that must come first if it is not."""
 
-from __future__ import annotations
-
-from typing import Iterator, Optional
+from collections.abc import Iterator
 
 from ..._model.findings import Refusal
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberTable
@@ -50,7 +48,7 @@ def _plan_repairs_of_linked_members(table: MemberTable) -> Iterator[Action]:
         yield delegated_action(RedisOperation.FINISH_MIGRATION, shards.interrupted.source, table, detail, Reason.REPAIR)
 
 
-def why_only_repairs_are_allowed(table: MemberTable) -> Optional[Refusal]:
+def why_only_repairs_are_allowed(table: MemberTable) -> Refusal | None:
     """Return the reason, if any, why only repairs are allowed now."""
     shards = get_layout(table)
     if table.blocker:
@@ -64,7 +62,7 @@ def why_only_repairs_are_allowed(table: MemberTable) -> Optional[Refusal]:
     return Refusal(shards.unsettled, Reason.UNSTEADY) if shards.unsettled else None
 
 
-def _refusal_if_member_is_unresponsive(table: MemberTable) -> Optional[Refusal]:
+def _refusal_if_member_is_unresponsive(table: MemberTable) -> Refusal | None:
     for entry in table.entries:
         if entry.state == SILENT:
             return Refusal(
@@ -73,7 +71,7 @@ def _refusal_if_member_is_unresponsive(table: MemberTable) -> Optional[Refusal]:
     return None
 
 
-def refusal_if_replicas_wait(table: MemberTable, leaving: str = "") -> Optional[Refusal]:
+def refusal_if_replicas_wait(table: MemberTable, leaving: str = "") -> Refusal | None:
     """Refuse a change while a replica is left out, because a new node would tell that replica its primary's address.
 
     :param leaving: the member to remove. A dead member without slots and running replicas is only forgotten, which is
@@ -87,7 +85,7 @@ def refusal_if_replicas_wait(table: MemberTable, leaving: str = "") -> Optional[
     return Refusal(waiting, Reason.DATA) if waiting else None
 
 
-def why_changes_are_blocked(table: MemberTable, leaving: str = "") -> Optional[Refusal]:
+def why_changes_are_blocked(table: MemberTable, leaving: str = "") -> Refusal | None:
     return (
         why_only_repairs_are_allowed(table)
         or refusal_if_replicas_wait(table, leaving)
@@ -95,7 +93,7 @@ def why_changes_are_blocked(table: MemberTable, leaving: str = "") -> Optional[R
     )
 
 
-def refusal_if_slots_are_unserved(table: MemberTable) -> Optional[Refusal]:
+def refusal_if_slots_are_unserved(table: MemberTable) -> Refusal | None:
     uncovered = get_layout(table).uncovered
     detail = f"no running primary serves {describe_slots(uncovered)}, and that has to be fixed first"
     return Refusal(detail, Reason.CHANGING) if uncovered else None

@@ -6,16 +6,15 @@
 The driver only prints these swaps.
 """
 
-from __future__ import annotations
-
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from ..._model.findings import Refusal
 from ..._model.reasons import Reason
 from .layout import Layout
 from .server import Server, why_data_cannot_be_loaded, why_replica_cannot_take_over
 
-Replicas = Mapping[str, Sequence[str]]
+type Replicas = Mapping[str, Sequence[str]]
 """The replicas of each primary."""
 
 
@@ -42,7 +41,7 @@ def find_only_place(places: Mapping[str, str], primary: str, replicas: Sequence[
     return places[primary] if all(places[one] == places[primary] for one in replicas) else ""
 
 
-def why_new_shard_must_wait(layout: Layout, primary: str, planned: Replicas) -> Optional[Refusal]:
+def why_new_shard_must_wait(layout: Layout, primary: str, planned: Replicas) -> Refusal | None:
     """Return a refusal if a primary's first slots would add a risk that a swap of replicas avoids."""
     if primary in layout.slot_counts_by_primary or not planned[primary]:
         return None
@@ -103,7 +102,7 @@ def advise_swaps(layout: Layout, swaps: Sequence[Swap]) -> str:
     )
 
 
-def _may_migrate(replica: Optional[Server]) -> bool:
+def _may_migrate(replica: Server | None) -> bool:
     return replica is not None and replica.setting("cluster-allow-replica-migration") != "no"
 
 

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines whether each replica has the data of its primary. A link that is up does not prove that."""
 
-from __future__ import annotations
-
 import asyncio
 import re
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
-from typing import Awaitable, Callable, Iterable, Mapping, Optional
 
 from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, UnreachableError
@@ -104,7 +102,7 @@ class LinkReader:
                 await poll_until(is_settled, _CATCH_UP, _POLL)
         return link, primary
 
-    async def _has_keys_of_shard(self, node: Node, replica: NodeReport, primary: str) -> Optional[bool]:
+    async def _has_keys_of_shard(self, node: Node, replica: NodeReport, primary: str) -> bool | None:
         """Return whether most of the replica's keys are in the slots of its primary, or None if that is unknown."""
         keys, line = count_keys_by_database(replica.info).get(0), replica.lines.get(primary)
         if not (keys and line and line.slots):
@@ -117,7 +115,7 @@ class LinkReader:
         return 2 * sum(count for count in counts if isinstance(count, int)) > keys
 
 
-def _explain_broken_link(replica: NodeReport, before: NodeReport, primary: NodeReport) -> Optional[Finding]:
+def _explain_broken_link(replica: NodeReport, before: NodeReport, primary: NodeReport) -> Finding | None:
     """Return why a replica cannot connect, from the settings and from two reports of its primary, 2 s apart.
 
     The replica tries every second, so the primary's counters show how the attempts end. Other clients raise the same
@@ -151,7 +149,7 @@ def _explain_broken_link(replica: NodeReport, before: NodeReport, primary: NodeR
     return Finding("The primary is receiving no connection from it", Code.PEER_UNREACHABLE, remedy)
 
 
-def _describe_tls_mismatch(replica: NodeReport, primary: NodeReport, port: int) -> Optional[Finding]:
+def _describe_tls_mismatch(replica: NodeReport, primary: NodeReport, port: int) -> Finding | None:
     """Compare the replica's tls-replication with the kind of the primary's port that it connects to."""
     if not (replica.settings and primary.settings):
         return None

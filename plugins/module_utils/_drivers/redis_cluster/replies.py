@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses the replies of one Redis or Valkey node. No I/O. Every function raises ValueError for a malformed reply."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache
-from typing import Any, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from ..._io.text import make_printable
 from ..._model.endpoints import Endpoint
@@ -31,7 +30,7 @@ UP, COPYING, BEHIND, DOWN, WRONG_PRIMARY = "up", "copying", "behind", "down", "w
 
 NOT_PERMITTED = "the driver's user needs"
 LIST_LIBRARIES = ("FUNCTION", "LIST", "WITHCODE")
-OpenSlots = Mapping[int, str]
+type OpenSlots = Mapping[int, str]
 """A map from each slot that is being migrated to the id of the other node in that migration."""
 
 
@@ -51,7 +50,7 @@ class ClusterNodesLine(NamedTuple):
     bus_port: int
     hostname: str
     flags: frozenset[str]
-    primary: Optional[str]
+    primary: str | None
     ping_sent: int
     epoch: int
     is_connected: bool
@@ -141,19 +140,19 @@ class NodeReport(MemberReport):
     is_ok: bool = False
     keys: int = 0
     jobs: tuple[MigrationJob, ...] = ()
-    settings: Optional[Mapping[str, str]] = None
-    users: Optional[frozenset[str]] = None
+    settings: Mapping[str, str] | None = None
+    users: frozenset[str] | None = None
     link: str = ""
-    link_problem: Optional[Finding] = None
-    has_keys_of_shard: Optional[bool] = None
-    clone: Optional[Finding] = None
+    link_problem: Finding | None = None
+    has_keys_of_shard: bool | None = None
+    clone: Finding | None = None
     cli: Cli = Cli()  # noqa: RUF009 - it is immutable
-    is_locked: Optional[bool] = None
+    is_locked: bool | None = None
     was_candidate: bool = False
-    stray_keys: Optional[StrayKeys] = None
+    stray_keys: StrayKeys | None = None
     why_jobs_are_unknown: str = ""
     why_keys_are_unchecked: str = ""
-    libraries: Optional[Mapping[str, bytes]] = field(default_factory=dict)
+    libraries: Mapping[str, bytes] | None = field(default_factory=dict)
     holds_writes: bool = False
     why_writes_are_unchecked: str = ""
 
@@ -227,13 +226,13 @@ def counted_memory(info: Mapping[str, str]) -> int:
     return info_number(info, "used_memory") - info_number(info, "mem_not_counted_for_evict")
 
 
-def parse_settings(reply: Any) -> Optional[dict[str, str]]:
+def parse_settings(reply: Any) -> dict[str, str] | None:
     """Parse CONFIG GET. Return None if the node refused the command."""
     words = _decode_list(reply)
-    return None if words is None else dict(zip(words[::2], words[1::2]))
+    return None if words is None else dict(zip(words[::2], words[1::2], strict=False))
 
 
-def parse_users(reply: Any) -> Optional[frozenset[str]]:
+def parse_users(reply: Any) -> frozenset[str] | None:
     """Parse ACL USERS. Return None if the node refused the command."""
     words = _decode_list(reply)
     return None if words is None else frozenset(map(make_printable, words))
@@ -243,7 +242,7 @@ def parse_libraries(reply: Any) -> dict[str, bytes]:
     """Parse FUNCTION LIST WITHCODE into the code of each library, by name."""
     if not isinstance(reply, list) or not all(isinstance(library, list) for library in reply):
         raise ValueError("the list of function libraries is malformed")
-    libraries = [dict(zip(map(_decode_reply, library[::2]), library[1::2])) for library in reply]
+    libraries = [dict(zip(map(_decode_reply, library[::2]), library[1::2], strict=False)) for library in reply]
     return {make_printable(_decode_reply(one.get("library_name"))): one.get("library_code", b"") for one in libraries}
 
 
@@ -251,7 +250,7 @@ def parse_migration_jobs(reply: Any) -> tuple[MigrationJob, ...]:
     """Parse CLUSTER GETSLOTMIGRATIONS or CLUSTER MIGRATION STATUS ALL."""
     if not isinstance(reply, list) or not all(isinstance(job, list) for job in reply):
         raise ValueError("the list of slot migrations is malformed")
-    jobs = [{_decode_reply(key): value for key, value in zip(job[::2], job[1::2])} for job in reply]
+    jobs = [{_decode_reply(key): value for key, value in zip(job[::2], job[1::2], strict=False)} for job in reply]
     return tuple(
         MigrationJob(
             _decode_reply(job.get("name", job.get("id"))),
@@ -274,14 +273,14 @@ def is_valkey_9_or_newer(info: Mapping[str, str]) -> bool:
     return parse_version(info.get("valkey_version", "0")) >= (9,)
 
 
-def command_to_list_migrations(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
+def command_to_list_migrations(info: Mapping[str, str]) -> tuple[str, ...] | None:
     """Return the command that lists atomic slot migrations, or None if the server does not support them."""
     if is_valkey_9_or_newer(info):
         return ("CLUSTER", "GETSLOTMIGRATIONS")
     return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if parse_version(info["redis_version"]) >= (8, 4) else None
 
 
-def why_server_is_unsupported(info: Mapping[str, str]) -> Optional[tuple[str, str]]:
+def why_server_is_unsupported(info: Mapping[str, str]) -> tuple[str, str] | None:
     """Return the cause and the remedy if this server cannot be in a cluster that the driver manages."""
     mode = info.get("redis_mode") or info.get("server_mode")
     if not mode or "redis_version" not in info:
@@ -340,7 +339,7 @@ def _decode_reply(reply: Any) -> str:
     return reply.decode("utf-8", "replace")
 
 
-def _decode_list(reply: Any) -> Optional[list[str]]:
+def _decode_list(reply: Any) -> list[str] | None:
     return list(map(_decode_reply, reply)) if isinstance(reply, list) else None
 
 

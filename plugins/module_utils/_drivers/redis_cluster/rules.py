@@ -9,11 +9,10 @@ removed, empty nodes join and get a role, and last a running primary fails over 
 member that owns slots is never removed.
 """
 
-from __future__ import annotations
-
 import math
+from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
-from typing import AbstractSet, ClassVar, Iterator, Mapping, Optional, Sequence
+from typing import ClassVar
 
 from ..._model.findings import Code, Refusal
 from ..._model.member_table import DEAD, SILENT, MemberEntry, MemberTable, quorum_size
@@ -67,7 +66,7 @@ class ShardedRules(ReplaceableMemberRules):
     guarded: ClassVar[bool] = False  # the driver calls why_step_is_unsafe itself, under its lock in the cluster
 
     accept_loss: tuple[str, ...] = ()
-    replicas: Optional[int] = None
+    replicas: int | None = None
     rebalance: bool = False
     create: bool = False
     accept_eviction: bool = False
@@ -102,16 +101,16 @@ class ShardedRules(ReplaceableMemberRules):
         is_empty = name in table.joinable or (actions and not why)
         return actions, "the node is empty, and is not a replica yet" if is_empty else why
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
+    def next_operation_for_node(self, verb: str, node: str, table: MemberTable | None) -> BaseOperation:
         if verb == CONNECT:
             return RedisOperation.MEET
         has_slots = table and node in table.running_member_names and node in get_layout(table).slot_counts_by_primary
         return RedisOperation.DRAIN if has_slots else Operation.FORGET
 
-    def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
+    def is_action_outdated(self, action: Action, table: MemberTable | None) -> bool:
         return False  # a node has several steps in one plan, and why_step_is_unsafe checks each
 
-    def why_step_is_unsafe(self, action: Action, observation: Observation) -> Optional[Refusal]:
+    def why_step_is_unsafe(self, action: Action, observation: Observation) -> Refusal | None:
         """Return why a planned or partly completed action is unsafe in the cluster's current state."""
         table, name, operation = observation.member_table, action.node, action.operation
         if not table:
@@ -214,7 +213,7 @@ class ShardedRules(ReplaceableMemberRules):
 
     def _why_cluster_may_not_be_created(
         self, discovery: Discovery, table: MemberTable, wanted: frozenset[str]
-    ) -> Optional[Refusal]:
+    ) -> Refusal | None:
         """Return why the empty nodes may not form a new cluster now."""
         absent = sorted(discovery.names - wanted.intersection(table.running_member_names | table.joinable))
         if absent:
@@ -284,7 +283,7 @@ class ShardedRules(ReplaceableMemberRules):
         return plan_successions(shards, leaving, spares, replicas, self.min_primaries)
 
     def _plan_replicas_and_slots(
-        self, table: MemberTable, members: Mapping[str, ShardMember], available: AbstractSet[str], is_complete: bool
+        self, table: MemberTable, members: Mapping[str, ShardMember], available: Set[str], is_complete: bool
     ) -> Iterator[Action]:
         """Yield the actions that attach missing replicas to primaries, and then migrate slots to new primaries.
 
@@ -338,7 +337,7 @@ class ShardedRules(ReplaceableMemberRules):
         if self.rebalance:
             yield from self._plan_rebalance(table, replicas, min(copying.values(), default=None))
 
-    def _plan_rebalance(self, table: MemberTable, replicas: Replicas, copying: Optional[str]) -> Iterator[Action]:
+    def _plan_rebalance(self, table: MemberTable, replicas: Replicas, copying: str | None) -> Iterator[Action]:
         """Yield a move for each primary that has too few slots.
 
         :param replicas: the replicas that each primary has after the plan's earlier steps.
@@ -367,7 +366,7 @@ class ShardedRules(ReplaceableMemberRules):
 
     # Removals.
 
-    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[Refusal]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Refusal | None:
         table = observation.member_table
         return why_only_repairs_are_allowed(table) if table else _NO_LIST
 
@@ -378,7 +377,7 @@ class ShardedRules(ReplaceableMemberRules):
         member = shards.members[name]
         return bool(member.slots) or (member.is_synced and not find_misdirection(shards, name))
 
-    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Refusal | None:
         table = observation.member_table
         if not table or name not in table.by_name:
             return None
@@ -388,7 +387,7 @@ class ShardedRules(ReplaceableMemberRules):
             or self._why_dead_primary_must_stay(table.by_name[name], table)
         )
 
-    def _why_dead_primary_must_stay(self, entry: MemberEntry, table: MemberTable) -> Optional[Refusal]:
+    def _why_dead_primary_must_stay(self, entry: MemberEntry, table: MemberTable) -> Refusal | None:
         """Return why a dead primary that still owns slots may not be removed, or None if it may.
 
         A replica must take over first, because failover is impossible once the primary is removed.
@@ -437,9 +436,7 @@ class ShardedRules(ReplaceableMemberRules):
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, choose_member_to_call(table, name), detail=detail)
 
-    def _why_removal_is_unsafe(
-        self, name: str, table: MemberTable, leaving: Optional[AbstractSet[str]] = None
-    ) -> Optional[Refusal]:
+    def _why_removal_is_unsafe(self, name: str, table: MemberTable, leaving: Set[str] | None = None) -> Refusal | None:
         """Return why removing a member is unsafe.
 
         :param leaving: the members that the plan removes. With None, every member that the source does not list is
@@ -483,7 +480,7 @@ class ShardedRules(ReplaceableMemberRules):
             return Refusal(detail, Reason.DATA)
         return refusal_if_slots_are_unserved(table)
 
-    def _why_removal_must_wait(self, name: str, leaving: frozenset[str], table: MemberTable) -> Optional[Refusal]:
+    def _why_removal_must_wait(self, name: str, leaving: frozenset[str], table: MemberTable) -> Refusal | None:
         """Return why a member cannot be removed yet: other changes must come first, or the cluster still needs it."""
         shards = get_layout(table)
         if table.by_name[name].state == DEAD:
@@ -509,7 +506,7 @@ class ShardedRules(ReplaceableMemberRules):
             return self._why_replica_must_stay(name, str(primary), table)
         return None
 
-    def _why_drain_is_unsafe(self, name: str, table: MemberTable) -> Optional[Refusal]:
+    def _why_drain_is_unsafe(self, name: str, table: MemberTable) -> Refusal | None:
         shards, receivers = get_layout(table), eligible_slot_receivers(table)
         if not receivers:
             detail = (
@@ -535,7 +532,7 @@ class ShardedRules(ReplaceableMemberRules):
             )
         return why_slots_may_not_move(shards, all_draining_moves(shards, name, receivers))
 
-    def _why_replica_must_stay(self, name: str, primary: str, table: MemberTable) -> Optional[Refusal]:
+    def _why_replica_must_stay(self, name: str, primary: str, table: MemberTable) -> Refusal | None:
         shards = get_layout(table)
         listed, heirs = shards.listed_replicas(primary), shards.possible_heirs(primary)
         for one in listed:
@@ -570,7 +567,7 @@ def _is_running_owner(name: str, table: MemberTable) -> bool:
     return name in table.running_member_names and name in get_layout(table).slot_counts_by_primary
 
 
-def _why_primary_cannot_hand_over(name: str, shards: Layout) -> Optional[Refusal]:
+def _why_primary_cannot_hand_over(name: str, shards: Layout) -> Refusal | None:
     heir = shards.members[name].heir
     if heir and heir in shards.desired:
         problem = shards.why_heir_is_unfit(heir)

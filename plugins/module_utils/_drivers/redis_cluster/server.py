@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the settings and the state of one server mean for the data and the clients that it may take over. No I/O."""
 
-from __future__ import annotations
-
 import re
-from typing import Mapping, NamedTuple, Optional
+from collections.abc import Mapping
+from typing import NamedTuple
 
 from ..._model.findings import Refusal
 from ..._model.names import abbreviate_names
@@ -35,7 +34,7 @@ class Server(NamedTuple):
     name: str
     report: NodeReport
 
-    def setting(self, name: str) -> Optional[str]:
+    def setting(self, name: str) -> str | None:
         """Return the value of a setting that ``nodes.READS`` requests, or None if the server did not show it."""
         return (self.report.settings or {}).get(name)
 
@@ -166,7 +165,7 @@ def shard_memory_limit(servers: list[Server], accept_eviction: bool) -> MemoryLi
     return min((limit for limit in limits if limit.size), key=lambda limit: limit.size, default=MemoryLimit())
 
 
-def why_data_cannot_be_loaded(receiver: Server, sender: Server) -> Optional[Refusal]:
+def why_data_cannot_be_loaded(receiver: Server, sender: Server) -> Refusal | None:
     """Return why a server cannot load the keys of another, whether they are migrated or replicated."""
     (is_valkey, release), (reads_valkey, newest) = sender.data_format, receiver.data_format
     # Valkey and Redis share the formats up to Redis 7.2.

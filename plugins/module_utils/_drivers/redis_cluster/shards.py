@@ -6,11 +6,10 @@
 A set of slots is an integer in which bit N stands for slot N, so union, intersection and comparison are cheap.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from functools import reduce
 from operator import or_
-from typing import Iterable, NamedTuple, Optional
+from typing import NamedTuple
 
 FEWEST_PRIMARIES = 3
 """With fewer primaries, the others have no majority to elect a replica when one fails."""
@@ -91,10 +90,10 @@ class ShardMember(NamedTuple):
 
     host: str = ""
     slots: int = 0
-    primary: Optional[str] = None
+    primary: str | None = None
     has_keys: bool = False
     is_synced: bool = False
-    heir: Optional[str] = None
+    heir: str | None = None
     zone: str = ""
 
     @property

@@ -6,11 +6,9 @@
 The servers' atomic migrations are not used. They do not measure keys, and can crash a replica of Valkey 9.1.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import AsyncGenerator, Sequence
 from contextlib import asynccontextmanager
-from typing import AsyncIterator, Optional, Sequence
 
 from ..._model.errors import ClusterError
 from ..._model.harm import DataLoss
@@ -39,7 +37,7 @@ class SlotMover:
         self.failure = ""
         self.warnings: list[str] = []
         self._access = access
-        self._survey: Optional[SlotSurvey] = None
+        self._survey: SlotSurvey | None = None
         self._lost_keys: Counter[tuple[str, bool]] = Counter()
 
     def end_step(self, action: Action) -> list[DataLoss]:
@@ -86,11 +84,11 @@ class SlotMover:
             self.warnings.append(f"an interrupted migration could not be finished: {error}")
 
     @asynccontextmanager
-    async def _auditing(self, audits: Sequence[MoveAudit]) -> AsyncIterator[None]:
+    async def _auditing(self, audits: Sequence[MoveAudit]) -> AsyncGenerator[None]:
         """Record the losses of one part of a migration, however the part ends."""
         try:
             yield
-        except (ClusterError, ValueError):
+        except ClusterError, ValueError:
             for audit in audits:
                 await audit.read_last_counters()
             raise

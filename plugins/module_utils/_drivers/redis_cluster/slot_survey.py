@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Measures the keys of slots that have too many keys to list, in one SCAN pass and with constant memory."""
 
-from __future__ import annotations
-
 from binascii import crc_hqx
 from collections import Counter
-from typing import Iterable, Mapping, Optional
+from collections.abc import Iterable, Mapping
 
 from .connection import raise_first_refusal
 from .key_transfer import Key, KeyTransfer
@@ -30,7 +28,7 @@ class SlotSurvey:
         self.largest: dict[int, Key] = {}
         self._owner = owner
         self._counts = counts
-        self._databases: Optional[list[int]] = None if counts else []
+        self._databases: list[int] | None = None if counts else []
         self._cursor = b"0"
 
     def covers(self, owner: str, slots: Iterable[int]) -> bool:

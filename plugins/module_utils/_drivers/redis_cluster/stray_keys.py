@@ -6,11 +6,9 @@
 They remain if a partly moved slot is closed on both primaries. Redis does that when both fail over.
 """
 
-from __future__ import annotations
-
 import math
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
-from typing import Awaitable, Callable, Mapping, Optional
 
 from ..._model.errors import ClusterError
 from .connection import CommandRefusedError, NodeConnection, raise_first_refusal
@@ -58,7 +56,7 @@ async def add_stray_keys(
         return replace(report, why_keys_are_unchecked=f"{NOT_PERMITTED} {rule}" if is_denied else str(error))
 
 
-async def find_remaining_keys(node: MigrationEndpoint) -> Optional[StrayKeys]:
+async def find_remaining_keys(node: MigrationEndpoint) -> StrayKeys | None:
     """Return the keys of a primary whose own slots have all been emptied.
 
     Clients cannot create keys there, so this needs no transaction, and works where ``add_stray_keys`` is skipped.
@@ -113,5 +111,5 @@ async def _locate_keys(node: MigrationEndpoint, counts: Mapping[int, int], slots
     numbers, found = slot_list(slots), 0
     for database in counts:
         keys = await node.count_keys_in_database(database, numbers)
-        found |= as_slot_set(slot for slot, count in zip(numbers, keys) if count)
+        found |= as_slot_set(slot for slot, count in zip(numbers, keys, strict=False) if count)
     return StrayKeys(sum(counts.values()), found, tuple(counts))

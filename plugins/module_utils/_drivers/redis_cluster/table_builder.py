@@ -7,12 +7,10 @@ A node's role, slots and slot migrations are taken from its own report. Its addr
 taken from the other nodes' reports.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import replace
 from functools import cached_property
-from typing import AbstractSet, Iterable, Iterator, Mapping, Optional, Sequence
 
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import Endpoint
@@ -55,7 +53,7 @@ _NOT_FLAGGED = (
 )
 
 
-def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
+def merge_member_lists(reports: Iterable[NodeReport]) -> NodeReport | None:
     """Return the merged member list of the cluster that has the most responding nodes.
 
     A node counts as a member while any member lists it, because gossip will add it back to the other lists. If all
@@ -103,9 +101,7 @@ def _bus_address(line: ClusterNodesLine) -> object:
     return line.ip, line.bus_port
 
 
-def _line_with_current_address(
-    number: str, reports: Sequence[NodeReport], taken: AbstractSet[object]
-) -> ClusterNodesLine:
+def _line_with_current_address(number: str, reports: Sequence[NodeReport], taken: Set[object]) -> ClusterNodesLine:
     """Return the CLUSTER NODES line that most likely has the current address of the node with id ``number``.
 
     A line from a peer that reaches the node is best. The node's line about itself may still show an old address.
@@ -288,7 +284,7 @@ class TableBuilder:
     def _server(self, report: NodeReport) -> Server:
         return Server(self._names[report.id], report)
 
-    def _locate(self, name: str, machine: str, report: Optional[NodeReport]) -> ShardMember:
+    def _locate(self, name: str, machine: str, report: NodeReport | None) -> ShardMember:
         """Return a member with only its machine and zone. A zone in the source comes before the server's own."""
         attributes = self._nodes[name].attributes if name in self._nodes else {}
         zone = attributes.get("zone") or (report.info.get("availability_zone", "") if report else "")
@@ -398,7 +394,7 @@ class TableBuilder:
                 evidence = (f"replica {replica} has no replication link to {primary}",)
                 yield replace(report.link_problem, evidence=evidence, nodes=(primary,), observer=replica)
 
-    def _describe_disagreements(self, left_out: AbstractSet[str]) -> Iterator[str]:
+    def _describe_disagreements(self, left_out: Set[str]) -> Iterator[str]:
         """Yield a message for each fact on which the members do not agree yet, such as the owner of a slot.
 
         Gossip normally resolves such disagreements. Moving slots before it does could leave a slot with the wrong
@@ -424,7 +420,7 @@ class TableBuilder:
                 if not report.is_ok:
                     yield f"{self._names[report.id]} does not yet report cluster_state:ok. {wait}"
 
-    def _find_unfinished_migration(self) -> tuple[Optional[Migration], str]:
+    def _find_unfinished_migration(self) -> tuple[Migration | None, str]:
         """Find an unfinished slot migration.
 
         Return the migration if an interrupted run of this driver started it, or else a message that explains why

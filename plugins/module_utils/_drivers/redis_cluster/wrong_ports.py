@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Explains a failed query of a Redis node that went to its cluster bus port, or to a server of another system."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from dataclasses import replace
-from typing import Iterable
 
 from ..._model.addresses import normalize_host
 from ..._model.endpoints import Endpoint

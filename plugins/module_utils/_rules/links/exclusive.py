@@ -7,9 +7,7 @@ The members of such a mesh connect to their peers' peers automatically. They als
 its links, so a missing link cannot be added on its own.
 """
 
-from __future__ import annotations
-
-from typing import AbstractSet, Iterator, Mapping, Optional, Sequence
+from collections.abc import Iterator, Mapping, Sequence, Set
 
 from ..._model.findings import Refusal
 from ..._model.graph import missing_links, missing_links_within_connected_groups, vertex_cover
@@ -23,7 +21,7 @@ from .transitive import AutoConnectMeshRules, ConnectedNodeGroup, connect_separa
 
 
 class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
-    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Refusal | None:
         """Allow a removal even if a link is still synchronising, unless a silent member keeps it from finishing.
 
         These rules treat such a link as missing, and repair it by making the member leave and rejoin.
@@ -32,7 +30,7 @@ class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
             return None
         return Refusal(f"the removal {describe_wait_for_silent_members(observation)}", Reason.NO_ANSWER)
 
-    def lacks_only_synchronisation(self, names: AbstractSet[str], observation: Observation) -> bool:
+    def lacks_only_synchronisation(self, names: Set[str], observation: Observation) -> bool:
         views = observation.views
         missing = missing_links_within_connected_groups(
             views, [name for name in views.keys() & names if not views[name].stopping]
@@ -49,7 +47,7 @@ class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
         return ConnectedNodeGroup(part, sound, sorted(missing), rejoining)
 
     def _connect_within_and_across_groups(
-        self, mesh_islands: Sequence[ConnectedNodeGroup], hub: Optional[str], views: Mapping[str, View]
+        self, mesh_islands: Sequence[ConnectedNodeGroup], hub: str | None, views: Mapping[str, View]
     ) -> Iterator[Action]:
         yield from connect_separate_groups(mesh_islands, hub)
         for island in mesh_islands:
@@ -87,7 +85,7 @@ def _describe_rejoin(node: str, island: Sequence[str], views: Mapping[str, View]
     return f"the node has to leave and rejoin, because {cause}. The application sees a short partition"
 
 
-def _why_rejoin_is_unsafe(island: ConnectedNodeGroup, views: Mapping[str, View]) -> Optional[str]:
+def _why_rejoin_is_unsafe(island: ConnectedNodeGroup, views: Mapping[str, View]) -> str | None:
     """Return why it is unsafe to make members of this connected group leave and rejoin now, or None if it is safe."""
     busy_members = [name for name in island.names if views[name].busy]
     if busy_members:

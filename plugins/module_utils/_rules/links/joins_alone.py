@@ -7,10 +7,8 @@ Only an empty, standalone node may join, and it joins the largest cluster. No no
 largest, or while members disagree on the membership. A member that is down stays in the list.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import Iterator, Optional, Sequence
 
 from ..._model.findings import Refusal
 from ..._model.graph import find_connected_groups, missing_links, vertex_cover
@@ -20,7 +18,7 @@ from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Reason
 from ..base import Rules, refuse_connect, refuse_connect_for, why_removal_would_lose_data
 
-IslandNodes = Sequence[str]
+type IslandNodes = Sequence[str]
 
 _PARTITION_ADVICE = (
     ". Each member may have the only copy of its latest changes, so first back up the database of each. Stop all "
@@ -44,7 +42,7 @@ class SingleNodeJoinRules(Rules):
     ) -> Iterator[Action]:
         yield from _JoinPlanner(discovery, observation, wanted, staying).plan_joins()
 
-    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[Refusal]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Refusal | None:
         if not observation.disagreement_message:
             return None
         return Refusal(
@@ -52,7 +50,7 @@ class SingleNodeJoinRules(Rules):
             Reason.PARTITIONED,
         )
 
-    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Refusal | None:
         """Return an obstacle if the member holds the last replica of some data.
 
         The base class's check for half-added members is not needed, because the shared member list changes atomically.
@@ -71,7 +69,7 @@ class SingleNodeJoinRules(Rules):
 
     def _why_removing_members_would_lose_data(
         self, name: str, leaving: frozenset[str], observation: Observation
-    ) -> Optional[Refusal]:
+    ) -> Refusal | None:
         """Return a refusal if removing this member and the members in ``leaving`` would lose data."""
         return why_removal_would_lose_data(_find_sole_replicas(name, leaving, observation), self.accept_loss)
 
@@ -138,7 +136,7 @@ class _JoinPlanner:
     def _may_join(self, node: str) -> bool:
         return node in self._wanted and node in self._views
 
-    def _choose_cluster_to_join(self) -> Optional[IslandNodes]:
+    def _choose_cluster_to_join(self) -> IslandNodes | None:
         """Return the cluster that other nodes should join, which is the largest. Return None if there is a tie.
 
         If no cluster exists yet, the first empty node that may join is used to start one.
@@ -169,7 +167,7 @@ class _JoinPlanner:
                 else:
                     yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list the node as running")
 
-    def _why_no_node_may_join(self, main: IslandNodes, hub: Optional[str]) -> Optional[Refusal]:
+    def _why_no_node_may_join(self, main: IslandNodes, hub: str | None) -> Refusal | None:
         """Return a reason code and a message if joining the largest cluster is currently unsafe."""
         if not hub:
             return Refusal(
@@ -224,7 +222,7 @@ class _JoinPlanner:
             "cluster in the source, or merge them by hand",
         )
 
-    def _refuse_unreachable_nodes(self, main: Optional[IslandNodes]) -> Iterator[Action]:
+    def _refuse_unreachable_nodes(self, main: IslandNodes | None) -> Iterator[Action]:
         """Yield a refusal for each unreachable node that has yet to join.
 
         An unreachable node that is already a member needs no action, because it reconnects by itself.

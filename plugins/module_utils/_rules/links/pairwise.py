@@ -6,11 +6,9 @@
 They apply to custom connect commands, and to members that do not connect to their peers' peers.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import repeat
-from typing import Iterable, Iterator, Mapping, Sequence
 
 from ..._model.findings import Code
 from ..._model.nodes import Discovery
@@ -86,4 +84,4 @@ def _build_connect_actions(nodes: Sequence[str], observer: str, view: View) -> I
         return [_build_connect_action(node, observer, view) for node in nodes]
     template = _build_connect_action("", observer, view)
     columns = [repeat(value) if index != _NODE_FIELD_INDEX else nodes for index, value in enumerate(template)]
-    return map(partial(tuple.__new__, Action), zip(*columns))
+    return map(partial(tuple.__new__, Action), zip(*columns, strict=False))

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Rules for a transitive mesh: members connect to their peers' peers, so one connect merges two separate groups."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from ..._model.graph import find_connected_groups, select_youngest
 from ..._model.nodes import Discovery
@@ -60,14 +59,14 @@ class AutoConnectMeshRules(Rules):
         return ConnectedNodeGroup(part, sound=part)
 
     def _connect_within_and_across_groups(
-        self, mesh_islands: Sequence[ConnectedNodeGroup], hub: Optional[str], views: Mapping[str, View]
+        self, mesh_islands: Sequence[ConnectedNodeGroup], hub: str | None, views: Mapping[str, View]
     ) -> Iterator[Action]:
         for island in mesh_islands:
             yield from connect_pairs(island.names, views)
         yield from connect_separate_groups(mesh_islands, hub)
 
     def _plan_connects_to_unreachable_node(
-        self, node: str, hub: Optional[str], answering: Sequence[str], observation: Observation
+        self, node: str, hub: str | None, answering: Sequence[str], observation: Observation
     ) -> Iterator[Action]:
         lacking = [name for name in answering if node not in observation.views[name].connected_peers]
         if len(lacking) < len(answering):
@@ -99,7 +98,7 @@ class ConnectedNodeGroup(NamedTuple):
 
 
 def _connect_directly(
-    observation: Observation, wanted: frozenset[str], staying: frozenset[str], hub: Optional[str]
+    observation: Observation, wanted: frozenset[str], staying: frozenset[str], hub: str | None
 ) -> Iterator[Action]:
     """Link each node to every member that is not silent, and make no node rejoin.
 
@@ -122,6 +121,6 @@ def _connect_directly(
         )
 
 
-def connect_separate_groups(mesh_islands: Sequence[ConnectedNodeGroup], hub: Optional[str]) -> Iterator[Action]:
+def connect_separate_groups(mesh_islands: Sequence[ConnectedNodeGroup], hub: str | None) -> Iterator[Action]:
     for island in mesh_islands[1:]:
         yield Action(CONNECT, island.sound[0], Reason.ISLAND, hub, detail=f"{hub} is in another island")

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class of the rules for clusters whose members may return from maintenance as empty nodes."""
 
-from __future__ import annotations
-
-from typing import Sequence
+from collections.abc import Sequence
 
 from ..._model.member_table import MemberTable
 from ..._model.plan import Action

@@ -8,10 +8,9 @@ because each of them raises the quorum without voting. Then new nodes join one b
 caught up. A running voter is removed last, and only if the other voters keep their quorum.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
-from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, Optional, Sequence
+from typing import ClassVar
 
 from ..._model.findings import Refusal
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry, MemberTable
@@ -88,7 +87,7 @@ class VotingRules(Rules):
     def _describe_pending_promotion(self, name: str) -> str:
         return f"one change is made at a time, and {self.joining_role} {name} must first be promoted or removed"
 
-    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[Refusal]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Refusal | None:
         table = observation.member_table
         if not table:
             return Refusal("no member returned a member list", Reason.NO_QUORUM)
@@ -102,7 +101,7 @@ class VotingRules(Rules):
                 )
         return None
 
-    def _why_additions_are_blocked(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Refusal]:
+    def _why_additions_are_blocked(self, observation: Observation, staying: Set[str]) -> Refusal | None:
         """Return why no node may be added or promoted now, or None.
 
         :param staying: the members that the plan does not remove before its additions.
@@ -113,7 +112,7 @@ class VotingRules(Rules):
                 return Refusal(_describe_blocking_voter(entry), Reason.CHANGING)
         return obstacle
 
-    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[Refusal]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Refusal | None:
         """Refuse to remove a member that may still be running, or may be a discovered node under another name."""
         entry = _table_entry(name, observation)
         if not entry:
@@ -147,7 +146,7 @@ class VotingRules(Rules):
 
     def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
-    ) -> Optional[Refusal]:
+    ) -> Refusal | None:
         """Return the reason, if any, why a running member may not be removed yet."""
         if not self.drain:
             return Refusal(
@@ -194,13 +193,13 @@ class VotingRules(Rules):
                     operation=self.next_operation_for_node(verb, action.node, observation.member_table)
                 )
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
+    def next_operation_for_node(self, verb: str, node: str, table: MemberTable | None) -> BaseOperation:
         """Return the next member table operation needed to add or remove this node. ``verb`` is connect or prune."""
         if verb == PRUNE:
             return Operation.REMOVE
         return Operation.PROMOTE if table and node in table.by_name else Operation.ADD_LEARNER
 
-    def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
+    def is_action_outdated(self, action: Action, table: MemberTable | None) -> bool:
         """Return True if the cluster has changed, and the node now needs a different operation than was planned."""
         return action.operation != self.next_operation_for_node(action.kind, action.node, table)
 
@@ -214,7 +213,7 @@ class VotingRules(Rules):
         found = {action: self._why_action_must_be_cancelled(action, observation) for action in stage}
         return {action: obstacle for action, obstacle in found.items() if obstacle}
 
-    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Refusal]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Refusal | None:
         if action.kind == CONNECT:
             return self._why_additions_are_blocked(observation, observation.members)
         entry = _table_entry(action.node, observation)
@@ -226,7 +225,7 @@ class VotingRules(Rules):
         )
 
 
-def _table_entry(name: str, observation: Observation) -> Optional[MemberEntry]:
+def _table_entry(name: str, observation: Observation) -> MemberEntry | None:
     return observation.member_table.by_name.get(name) if observation.member_table else None
 
 
@@ -250,7 +249,7 @@ def _append_removal_advice(detail: str, entry: MemberEntry) -> str:
     return f"{detail}. {entry.to_remove}" if entry.to_remove else detail
 
 
-def choose_request_target(table: Optional[MemberTable], node: str) -> Optional[str]:
+def choose_request_target(table: MemberTable | None, node: str) -> str | None:
     """Choose the member that receives the request to change ``node``: the leader, or else another running voter."""
     if not table:
         return None

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Identifies the copy of the user's project that a run uses."""
 
-from __future__ import annotations
-
 import os
 import socket
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from ..._io.awx_job import current_awx_job
 from ..._model.revision import Revision
@@ -37,12 +35,12 @@ class ProjectCopy(NamedTuple):
     owner: str = ""
     installation: str = ""
     checkout: str = ""
-    revision: Optional[Revision] = None
+    revision: Revision | None = None
     has_trial: bool = False
     pod: str = ""
 
 
-def identify_copy(cluster_file: Optional[str], is_scheduled: bool, loops: bool = False) -> ProjectCopy:
+def identify_copy(cluster_file: str | None, is_scheduled: bool, loops: bool = False) -> ProjectCopy:
     """Return the copy that this process runs. All jobs of an AWX inventory and all pods of a schedule share one."""
     variables, path = os.environ, cluster_file or os.getcwd()
     if job := current_awx_job():

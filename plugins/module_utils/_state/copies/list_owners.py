@@ -7,9 +7,8 @@ Two clusters share a state if their topologies have the same name and source opt
 each of them, the other's nodes would look like the old side of a blue/green deploy.
 """
 
-from __future__ import annotations
-
-from typing import AbstractSet, Iterable, Mapping, NamedTuple
+from collections.abc import Iterable, Mapping, Set
+from typing import NamedTuple
 
 from ..._model.nodes import Discovery
 from ..._planner.node_lists import list_entry, name_in_entry
@@ -28,7 +27,7 @@ class ForeignNodes(NamedTuple):
     """
 
     owners: Mapping[str, str]
-    shared: AbstractSet[str]
+    shared: Set[str]
 
 
 def with_list_of_copy(state: State, copies: ProjectCopies, discovery: Discovery) -> dict[str, ListOwner]:

@@ -6,8 +6,6 @@
 A generated list has known the nodes that it has had. A schedule's frozen copy has known those of all recent lists.
 """
 
-from __future__ import annotations
-
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._model.options import Topology
@@ -71,5 +69,9 @@ def select_unknown_to_schedule(
     names = names.difference(*(map(name_in_entry, one.names) for one in state.node_lists if not one.is_unapplied))
     if not discovery.listings:
         return frozenset() if discovery.is_generated else names
-    frozen = {one for source, one in zip(sources, discovery.listings) if source.reads_project and not one.is_generated}
+    frozen = {
+        one
+        for source, one in zip(sources, discovery.listings, strict=False)
+        if source.reads_project and not one.is_generated
+    }
     return frozenset(name for name in names if frozen.intersection(discovery.possible_sources(name)))

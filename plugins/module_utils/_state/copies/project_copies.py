@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores the node list of each copy of the user's project, and reports copies that disagree."""
 
-from __future__ import annotations
-
 import hashlib
 import os
+from collections.abc import Set
 from contextlib import suppress
 from functools import cached_property
-from typing import AbstractSet, Optional
 
 from ..._io.awx_job import current_awx_job
 from ..._model.errors import ClusterError
@@ -147,7 +145,11 @@ class ProjectCopies:
         For a program or an inventory plugin, that is the pod's ReplicaSet and its mounted files.
         """
         listings = [(one.names, one.is_generated) for one in discovery.listings]
-        sources = zip(get_capabilities(self._topology.source), listings or [(discovery.names, discovery.is_generated)])
+        sources = zip(
+            get_capabilities(self._topology.source),
+            listings or [(discovery.names, discovery.is_generated)],
+            strict=False,
+        )
         written = [
             [self._copy.pod.rpartition("-")[0], os.environ.get(_FILES_VARIABLE, "")]
             if is_generated
@@ -161,7 +163,7 @@ class ProjectCopies:
         """Stop overriding other copies once a list is stored, so that a loop does so only once."""
         self.makes_current &= self.is_read_only or not self._is_whole_list(discovery)
 
-    def find_superseded(self, discovery: Discovery, observation: Observation = _NOT_OBSERVED) -> Optional[Superseded]:
+    def find_superseded(self, discovery: Discovery, observation: Observation = _NOT_OBSERVED) -> Superseded | None:
         """Return what this run must not undo, or None if its copy is not behind.
 
         :param observation: the cluster as this run has seen it. Another run may just have added a member.
@@ -179,7 +181,7 @@ class ProjectCopies:
             f"{self._advise_on_update()}. If this copy's list is the right one, {override}",
         )
 
-    def summarize_superseded(self, discovery: Discovery, observation: Observation) -> Optional[SupersededResult]:
+    def summarize_superseded(self, discovery: Discovery, observation: Observation) -> SupersededResult | None:
         """Return the facts by which an installation decides whether an outdated list may become current."""
         missed = self._find_missed_changes(self._store.state, discovery, observation)
         if not (missed and missed.is_behind):
@@ -194,7 +196,7 @@ class ProjectCopies:
         is_same_schedule = self._copy.is_schedule and other.by == self._copy.label
         return f"another installation of {other.by}" if is_same_schedule else other.by
 
-    def describe_stale_schedule(self, discovery: Discovery, is_mesh: bool) -> Optional[Finding]:
+    def describe_stale_schedule(self, discovery: Discovery, is_mesh: bool) -> Finding | None:
         """Return a warning for a run by hand whose list differs from the one that the schedule last used."""
         state = self._store.state
         used = next((one for one in state.node_lists if one.is_scheduled), None)
@@ -219,7 +221,7 @@ class ProjectCopies:
             f"its project. Otherwise {_INSTALL_AGAIN}. If you have just done so, this warning ends with its next run",
         )
 
-    def _describe_undone_list(self, used: NodeList) -> Optional[Finding]:
+    def _describe_undone_list(self, used: NodeList) -> Finding | None:
         """Return a warning if the schedule is behind a list that this copy has taken back, which no run has stored."""
         newest = select_related(self._store.state.node_lists, used.names)[-1]
         if newest is used or newest.is_unapplied or not self._reads_project or self.makes_current:
@@ -244,7 +246,7 @@ class ProjectCopies:
 
     def _find_missed_changes(
         self, state: State, discovery: Discovery, observation: Observation = _NOT_OBSERVED
-    ) -> Optional[MissedChanges]:
+    ) -> MissedChanges | None:
         copy, names, is_whole = self._copy, self.entries(discovery), self._is_whole_list(discovery)
         if not state.node_lists or (self.makes_current and is_whole):
             return None
@@ -270,12 +272,12 @@ class ProjectCopies:
     def _is_live(self, discovery: Discovery) -> bool:
         return discovery.is_generated or self._has_live_source
 
-    def _find_revision(self, discovery: Discovery) -> Optional[Revision]:
+    def _find_revision(self, discovery: Discovery) -> Revision | None:
         """Return the revision of a list that only an edit of the project changes."""
         return None if self._is_live(discovery) else self._revision
 
     @cached_property
-    def _revision(self) -> Optional[Revision]:
+    def _revision(self) -> Revision | None:
         checkout = self._copy.checkout
         return find_revision_of_checkout(checkout, self._topology) if checkout else self._copy.revision
 
@@ -283,7 +285,7 @@ class ProjectCopies:
         """Return an ID for the copies whose lists differ only by a live source's answers, if the sources are mixed."""
         if not (self._reads_project and self._has_live_source):
             return ""
-        sources = zip(get_capabilities(self._topology.source), discovery.listings)
+        sources = zip(get_capabilities(self._topology.source), discovery.listings, strict=False)
         written = [sorted(listing.names) for source, listing in sources if source.reads_project]
         return _digest(f"{hash_topology_on_any_controller(self._topology)} {written}")
 
@@ -324,6 +326,6 @@ def _digest(text: str) -> str:
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:12]
 
 
-def _describe_difference(listed: AbstractSet[str], omitted: AbstractSet[str]) -> str:
+def _describe_difference(listed: Set[str], omitted: Set[str]) -> str:
     parts = (("listed", listed), ("left out", omitted))
     return " and ".join(f"{verb} {abbreviate_names(names)}" for verb, names in parts if names)

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lets the pods of one schedule know of each other, so that they neither undo nor repeat each other's work."""
 
-from __future__ import annotations
-
-from typing import Optional, Sequence
+from collections.abc import Sequence
 
 from ..._model.names import abbreviate_names
 from ..._model.nodes import FAILED, Discovery
@@ -62,7 +60,7 @@ class Replicas:
         if self._pod in self._store.state.replicas:
             self._store.update(remove_entry)
 
-    def find_disagreement(self) -> Optional[Superseded]:
+    def find_disagreement(self) -> Superseded | None:
         """Return what no run may do while two revisions run. A node that no earlier list had may join."""
         state = self._store.state
         rivals = _find_rivals(state)

@@ -3,11 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the git revision of a run's node list."""
 
-from __future__ import annotations
-
 import os
 import threading
-from typing import Optional
 
 from ..._io.git import read_revision
 from ..._io.sharing import get_shared_instance
@@ -19,11 +16,11 @@ REVISION_VARIABLE = "SELFHEAL_CLUSTER_REVISION"
 """The role ``schedule`` sets this to the revision that it has installed, because its copy has no repository."""
 
 
-def find_installed_revision() -> Optional[Revision]:
+def find_installed_revision() -> Revision | None:
     return Revision.from_text(os.environ.get(REVISION_VARIABLE, ""))
 
 
-def find_revision_of_checkout(cluster_file: str, topology: Topology) -> Optional[Revision]:
+def find_revision_of_checkout(cluster_file: str, topology: Topology) -> Revision | None:
     inventories = (
         resolve_config_path(one.config, path)
         for one in topology.source.parts
@@ -38,9 +35,9 @@ class _Revisions:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._by_paths: dict[tuple[str, ...], Optional[Revision]] = {}
+        self._by_paths: dict[tuple[str, ...], Revision | None] = {}
 
-    def read(self, paths: tuple[str, ...]) -> Optional[Revision]:
+    def read(self, paths: tuple[str, ...]) -> Revision | None:
         with self._lock:
             if paths not in self._by_paths:
                 self._by_paths[paths] = read_revision(paths)

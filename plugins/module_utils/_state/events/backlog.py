@@ -6,11 +6,10 @@
 One run at a time has a lease on the backlog, so that the events arrive in order, and normally once.
 """
 
-from __future__ import annotations
-
 import secrets
 import socket
-from typing import Any, Callable, Collection, Iterator, Mapping, NamedTuple, Optional, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from ..._io.process import is_process_running
 from ..._model.findings import Code, Finding
@@ -48,12 +47,12 @@ class Delivery(NamedTuple):
     ``warning``: with an event, which event was dropped before it. Without one, why the waiting events are not due.
     """
 
-    event: Optional[Mapping[str, Any]] = None
-    wait: Optional[float] = None
+    event: Mapping[str, Any] | None = None
+    wait: float | None = None
     warning: str = ""
 
 
-def new_event(event: str, node: Optional[str], reason: str, wall: float, by: Optional[str] = None) -> StoredEvent:
+def new_event(event: str, node: str | None, reason: str, wall: float, by: str | None = None) -> StoredEvent:
     return {
         "id": secrets.token_hex(8),
         "time": iso_time(wall),
@@ -105,7 +104,7 @@ class EventQueue:
 
     def advance(
         self,
-        delivered: Optional[str] = None,
+        delivered: str | None = None,
         takes_next: bool = True,
         ignores_pause: bool = False,
         failed: Collection[str] = (),
@@ -248,7 +247,7 @@ def name_event(event: Mapping[str, Any]) -> str:
     return f"the event {event['event']}" + (f" of {event['node']}" if event.get("node") else "")
 
 
-def find_failed_event(state: State, now: float) -> Optional[Mapping[str, Any]]:
+def find_failed_event(state: State, now: float) -> Mapping[str, Any] | None:
     """Return the oldest waiting event for which the hook has failed."""
     if not (backlog := state.backlog):
         return None

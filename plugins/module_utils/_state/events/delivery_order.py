@@ -7,17 +7,16 @@ The events go out in the order in which they happened. Once the hook has failed 
 on it may pass, because one hook often serves both a chat and a load balancer.
 """
 
-from __future__ import annotations
-
-from typing import Any, Collection, Iterator, Mapping, Optional, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any
 
 from ..._model.roster import MEMBER_EVENTS, RUN_FAILED, RUN_RECOVERED
 from ..._model.trouble import BEGAN, ENDED, TROUBLE_EVENTS
 from ..storage.clock import iso_time
 from ..storage.records import HookAttempts
 
-Event = Mapping[str, Any]
-Attempts = Mapping[str, HookAttempts]
+type Event = Mapping[str, Any]
+type Attempts = Mapping[str, HookAttempts]
 
 LONGEST_PAUSE = 60.0
 _SLOW_FAILURE = 10.0
@@ -68,7 +67,7 @@ def end_pauses_of_trouble(events: Sequence[Event], attempts: Attempts, now: floa
     return {key: one._replace(due=min(one.due, now)) if key in troubles else one for key, one in attempts.items()}
 
 
-def find_expired(events: Sequence[Event], attempts: Attempts, now: float) -> Optional[Event]:
+def find_expired(events: Sequence[Event], attempts: Attempts, now: float) -> Event | None:
     """Return an old event for which the hook keeps failing, if a newer event takes its place.
 
     Only its end takes the place of a trouble's beginning. The end itself just gets much more time.
@@ -99,8 +98,8 @@ def _find_independent(events: Sequence[Event]) -> Iterator[Event]:
     A trouble's end depends on its beginning. Any other event depends on the earlier changes of the cluster, and on the
     earlier steps for its own node.
     """
-    troubles: set[Optional[str]] = set()
-    nodes: set[Optional[str]] = set()
+    troubles: set[str | None] = set()
+    nodes: set[str | None] = set()
     follows_change = False
     for event in events:
         if is_trouble(event):

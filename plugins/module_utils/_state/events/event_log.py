@@ -6,13 +6,12 @@
 One write changes the roster and adds the events to the hook's backlog, so a run that is killed loses no event.
 """
 
-from __future__ import annotations
-
 from collections import deque
+from collections.abc import Callable, Collection, Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import replace
-from typing import Any, Callable, Collection, Iterator, Mapping, NamedTuple, Optional, Sequence, cast
+from typing import Any, NamedTuple, cast
 
 from ..._io.text import truncate
 from ..._model.errors import ClusterError, RoundError
@@ -42,7 +41,7 @@ from .schedule_health import has_schedule
 from .troubles import advance_troubles, find_timed_pods, restart_timers_of_new_pods
 from .unsaved_trouble import UnsavedTrouble, reserve_trouble
 
-backlog_listener: ContextVar[Optional[Callable[[UnsavedTrouble], None]]] = ContextVar("backlog_listener", default=None)
+backlog_listener: ContextVar[Callable[[UnsavedTrouble], None] | None] = ContextVar("backlog_listener", default=None)
 """Called in a loop's thread while events are waiting for the hook."""
 
 VERDICT = "verdict"
@@ -56,7 +55,7 @@ _HOOK_FAILS = "the hook on_event has failed repeatedly, so events are waiting. T
 _UNSAVED = "Until that is fixed, removals are held back, and the hook on_event gets only trouble"
 _RESET = "the state was damaged or deleted, so the hook on_event may have missed some events"
 
-Event = Mapping[str, Any]
+type Event = Mapping[str, Any]
 
 
 class News(NamedTuple):
@@ -72,10 +71,10 @@ class News(NamedTuple):
     ``relinked``: the members that had lost their links, and that the run has connected again. Each counts as a crash.
     """
 
-    baseline: Optional[Roster] = None
+    baseline: Roster | None = None
     changes: Sequence[tuple[RosterChange, Event]] = ()
     steps: Sequence[Event] = ()
-    conditions: Optional[Mapping[str, tuple[str, Optional[Event]]]] = None
+    conditions: Mapping[str, tuple[str, Event | None]] | None = None
     checkup: Checkup = Checkup()
     crashes: Collection[str] = ()
     compared: frozenset[str] = frozenset()
@@ -97,8 +96,8 @@ class EventLog:
     """
 
     def __init__(self, store: StateStore, log: RunLog, owner: str, warn: Callable[[Finding], None]) -> None:
-        self.roster: Optional[Roster] = None
-        self.has_hook: Optional[bool] = None
+        self.roster: Roster | None = None
+        self.has_hook: bool | None = None
         self.hook_id = ""
         self.is_temporary = False
         self.reports_trouble = True
@@ -107,7 +106,7 @@ class EventLog:
         self._unsaved: deque[Event] = deque(maxlen=MAX_EVENTS)
         self._is_failing = False
         self._outcome = Checkup()
-        self._unsaved_troubles: Optional[Troubles] = None
+        self._unsaved_troubles: Troubles | None = None
         self._reserved: Mapping[str, str] = {}
         self._reserved_count = 0
 
@@ -138,7 +137,7 @@ class EventLog:
         """Keep the stored roster for the comparison. Call this before reading the cluster."""
         self.roster = self._store.state.roster
 
-    def build_event(self, event: str, node: Optional[str], reason: str, is_own: bool, **details: Any) -> Event:
+    def build_event(self, event: str, node: str | None, reason: str, is_own: bool, **details: Any) -> Event:
         """Return an event with an ID and a time. ``is_own`` says whether this run has caused it."""
         by = self._log.by if is_own else None
         built = new_event(event, self.mask_secrets(node), self.shorten(reason), self._store.clock().wall, by)
@@ -180,7 +179,7 @@ class EventLog:
         return self.record(News())
 
     @contextmanager
-    def recording_failure(self, is_at_start: bool = True) -> Iterator[None]:
+    def recording_failure(self, is_at_start: bool = True) -> Generator[None]:
         """Record a failure that keeps a round from starting, such as a missing cookie file."""
         try:
             yield
@@ -257,7 +256,7 @@ class EventLog:
         return checkup._replace(symptoms=masked, healthy=healthy)
 
     def _write(self, news: News) -> list[Event]:
-        before, events = self._store.state, cast("list[Event]", [])
+        before, events = self._store.state, cast(list[Event], [])
         is_reset = self.has_hook and not before.backlog and before.roster is None and self._log.has_had_roster
 
         def change(state: State) -> None:

@@ -6,12 +6,11 @@
 The log has one JSON line for each change or failure. A change by a run has the key ``time``. Other lines have ``at``.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket
-from typing import AbstractSet, Any, Iterable, Iterator, Mapping, Optional, Sequence, cast
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from typing import Any, cast
 
 from ..._model.reasons import Verdict
 from ..._model.results import PastChange, PastEvent, RunEvent
@@ -40,16 +39,16 @@ class RunLog:
         self._store = store
 
     @property
-    def verdict(self) -> Optional[str]:
+    def verdict(self) -> str | None:
         """The cluster's health verdict from the last run that was not read-only."""
         last = self._store.state.verdict
         return last.word if last else None
 
-    def last_change_time(self) -> Optional[str]:
+    def last_change_time(self) -> str | None:
         changed = self._store.state.changed
         return None if changed is None else iso_time(self._store.clock().to_unix_time(changed))
 
-    def departure_times(self, names: AbstractSet[str]) -> dict[str, str]:
+    def departure_times(self, names: Set[str]) -> dict[str, str]:
         """Return when each of these nodes left the cluster. Nodes that were discovered again since then are omitted."""
         now = self._store.clock()
         return {name: format_utc(now.to_unix_time(at)) for name, at in self._store.state.left.items() if name in names}
@@ -57,13 +56,13 @@ class RunLog:
     def read_recent_changes(self) -> list[PastChange]:
         """Return the newest changes that runs have made in the last _RETENTION_DAYS days, skipping damaged lines."""
         changes = [one for one in self._read_changes() if "time" in one][-_MAX_SHOWN:]
-        return cast("list[PastChange]", [{key: one.get(key) for key in PastChange.__annotations__} for one in changes])
+        return cast(list[PastChange], [{key: one.get(key) for key in PastChange.__annotations__} for one in changes])
 
     def read_recent_events(self) -> list[PastEvent]:
         """Return the newest changes, whoever made them, and the newest failures."""
         events = [{"time": one.get("at"), **one} for one in self._read_changes() if not one.get("repeat")]
         newest = _without_early_sightings(sorted(events, key=lambda one: str(one["time"])))[-_MAX_EVENTS:]
-        return cast("list[PastEvent]", [{key: one.get(key) for key in PastEvent.__annotations__} for one in newest])
+        return cast(list[PastEvent], [{key: one.get(key) for key in PastEvent.__annotations__} for one in newest])
 
     @property
     def has_had_roster(self) -> bool:
@@ -93,18 +92,18 @@ class RunLog:
         for line in backend.read_history().splitlines() if backend else ():
             try:
                 change = json.loads(line)
-            except (ValueError, RecursionError):
+            except ValueError, RecursionError:
                 continue
             if isinstance(change, dict) and str(change.get("time") or change.get("at", "")) >= oldest:
                 yield change
 
     def record_run(
         self,
-        verdict: Optional[str],
+        verdict: str | None,
         members: Sequence[str],
         events: Sequence[RunEvent],
         identities: Mapping[str, Mapping[str, str]],
-        unaided: AbstractSet[Optional[str]] = frozenset(),
+        unaided: Set[str | None] = frozenset(),
     ) -> None:
         """Store the verdict and the changes of a finished run. Read-only runs are not recorded.
 

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores how the scheduled runs end, so that other runs can report a schedule that fails or has stopped."""
 
-from __future__ import annotations
-
 import os
+from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
-from typing import Callable, Iterator
 
 from ..._io.text import truncate
 from ..._io.version import COLLECTION_VERSION
@@ -59,7 +57,7 @@ class ScheduleHealth:
         self._is_scheduled = is_scheduled
 
     @contextmanager
-    def recording_failure(self) -> Iterator[None]:
+    def recording_failure(self) -> Generator[None]:
         try:
             yield
         except ClusterError as error:

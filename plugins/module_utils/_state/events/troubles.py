@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Times each symptom, and decides when trouble begins and ends. Does no I/O."""
 
-from __future__ import annotations
-
-from typing import Any, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
+from typing import Any
 
 from ..._io.text import truncate
 from ..._model.names import abbreviate_names, natural_sorted

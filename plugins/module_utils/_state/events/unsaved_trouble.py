@@ -7,11 +7,10 @@ A loop keeps that trouble in its memory, and single runs keep it in the state's 
 undelivered events, and ``announced`` has the ID of each event of this outage, with the ID of its trouble.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from hashlib import sha256
-from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, NamedTuple
 
 from ..._model.roster import Roster
 from ..._model.trouble import BEGAN, Troubles
@@ -90,7 +89,7 @@ def reserve_trouble(store: StateStore, troubles: Troubles, events: Sequence[Mapp
     return len(backlog.events) if backlog else 1  # the queue decides on the last resort
 
 
-def _build_last_resort(store: StateStore, problem: str) -> Optional[Mapping[str, Any]]:
+def _build_last_resort(store: StateStore, problem: str) -> Mapping[str, Any] | None:
     """Return the event of a schedule that has long been unable to write anything. Each run sends the same event."""
     state, clock = store.state, store.clock()
     if not (state.scheduled is not None and state.saved and detect_run_context().is_scheduled and is_overdue(store)):

@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tracks, across runs, how long each cluster member has been missing from the discovery source."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from dataclasses import replace
-from typing import Mapping, Optional
 
 from ..._model.nodes import COMPLETE, FAILED, Discovery
 from ..._model.observation import Observation
@@ -60,7 +58,7 @@ class AbsenceTracker:
         self._may_sample = any(one.samples for one in get_capabilities(topology.source))
         self._has_cross_check = has_cross_check(topology.source)
         self._is_first_round = True
-        self._polled_at: Optional[float] = None  # the time of the last discovery, if it counted as a poll
+        self._polled_at: float | None = None  # the time of the last discovery, if it counted as a poll
 
     def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
         """Record a discovery, even a failed one, and update the nodes that other topologies must not prune.

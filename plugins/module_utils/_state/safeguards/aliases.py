@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores the other names of the nodes, so that ``policy.protect`` finds a member after its host has left the source."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from contextlib import suppress
-from typing import Sequence
 
 from ..._model.aliases import host_of
 from ..._model.nodes import Discovery

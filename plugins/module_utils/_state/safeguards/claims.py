@@ -6,13 +6,12 @@
 Each topology stores the nodes that its discovery source lists. These are the nodes that it "claims".
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 import threading
 import time
-from typing import AbstractSet, Any, Callable, Hashable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence, Set
+from typing import Any, NamedTuple
 
 from ..._io.sharing import get_shared_instance
 from ..._model.addresses import canonical_ip
@@ -68,13 +67,13 @@ class OtherTopologyNodeFinder:
     ``found``: the result of the last check. It maps each such node to the explanation for users.
     """
 
-    def __init__(self, backend: Optional[StateBackend], store: StateStore, warn: Callable[[Finding], None]) -> None:
+    def __init__(self, backend: StateBackend | None, store: StateStore, warn: Callable[[Finding], None]) -> None:
         self.found: dict[str, str] = {}
         self._backend = backend
         self._store = store
         self._warn = warn
 
-    def check_other_topologies(self, names: AbstractSet[str], members: Optional[AbstractSet[str]], exact: bool) -> None:
+    def check_other_topologies(self, names: Set[str], members: Set[str] | None, exact: bool) -> None:
         """Check which of these nodes are listed by other topologies, and store the result in ``found``.
 
         :param members: the cluster's members, by which a topology of the same cluster is recognised. With None, the
@@ -104,7 +103,7 @@ class OtherTopologyNodeFinder:
 
 
 def record_listed_nodes(
-    state: State, discovery: Discovery, policy: Policy, gap: Optional[float], cross_checked: bool
+    state: State, discovery: Discovery, policy: Policy, gap: float | None, cross_checked: bool
 ) -> None:
     """Update this topology's stored node list. Other topologies must not prune the nodes on that list.
 
@@ -135,8 +134,8 @@ def record_listed_nodes(
 def _find_claims(
     backend: StateBackend,
     own: State,
-    names: AbstractSet[str],
-    members: Optional[AbstractSet[str]],
+    names: Set[str],
+    members: Set[str] | None,
     now: ClockReading,
     exact: bool,
 ) -> Iterator[NodeListedByOtherTopology]:
@@ -220,7 +219,7 @@ def _describe_claims(own: State, claimants: Sequence[_Claimant], expiry: str) ->
     )
 
 
-def _is_timestamp_recent(seconds: float, at: Optional[float], now: ClockReading) -> bool:
+def _is_timestamp_recent(seconds: float, at: float | None, now: ClockReading) -> bool:
     return at is not None and now.seconds - at < seconds
 
 
@@ -236,12 +235,12 @@ def _is_own_earlier_state(own: State, other: State) -> bool:
     return other.ran < own.began and share_most_nodes(own.nodes.keys(), other.nodes.keys())
 
 
-def share_most_nodes(one: AbstractSet[str], other: AbstractSet[str]) -> bool:
+def share_most_nodes(one: Set[str], other: Set[str]) -> bool:
     """Return True if more than half of the shorter list is in both lists."""
     return 2 * len(one & other) > min(len(one), len(other))
 
 
-def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
+def _have_different_addresses(ours: Mapping[str, str | None], theirs: Mapping[str, str | None]) -> bool:
     """Return True if two topologies use the same node names for different machines, judging by the addresses.
 
     They must share at least two names, and every shared name with known addresses must differ in address. A single
@@ -252,7 +251,7 @@ def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping
     return len(known) > 1 and all(one != other for one, other in known)
 
 
-def _is_possibly_listed_elsewhere(backend: StateBackend, names: AbstractSet[str], now: ClockReading) -> bool:
+def _is_possibly_listed_elsewhere(backend: StateBackend, names: Set[str], now: ClockReading) -> bool:
     index = get_shared_instance(_TopologiesByNodeCache)
     claimants = index.topologies_by_listed_node(backend, now) if index else None
     return claimants is None or any(one != backend.location for name in names for one in claimants.get(name, ()))
@@ -266,9 +265,9 @@ class _TopologiesByNodeCache:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._read: dict[Hashable, tuple[float, Optional[dict[str, set[str]]]]] = {}
+        self._read: dict[Hashable, tuple[float, dict[str, set[str]] | None]] = {}
 
-    def topologies_by_listed_node(self, backend: StateBackend, now: ClockReading) -> Optional[dict[str, set[str]]]:
+    def topologies_by_listed_node(self, backend: StateBackend, now: ClockReading) -> dict[str, set[str]] | None:
         with self._lock:
             if backend.group not in self._read or time.monotonic() - self._read[backend.group][0] > _INDEX_LIFETIME:
                 index = _read_topologies_by_listed_node(backend, now)
@@ -279,7 +278,7 @@ class _TopologiesByNodeCache:
         self._read.clear()
 
 
-def _read_topologies_by_listed_node(backend: StateBackend, now: ClockReading) -> Optional[dict[str, set[str]]]:
+def _read_topologies_by_listed_node(backend: StateBackend, now: ClockReading) -> dict[str, set[str]] | None:
     """Read all states, and map each node name to the topologies that list the node.
 
     Return None if the state of an active topology is unreadable, because that topology may list any node.

@@ -3,15 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines whether a cluster file still defines a topology as it did when the topology's state was stored."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os
 import socket
 import threading
+from collections.abc import Mapping
 from functools import lru_cache
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from ..._strategies import registry as strategies
 from ..storage.records import Definition
@@ -20,7 +19,7 @@ _PARSE_LOCK = threading.Lock()
 """The topologies of one file run in threads. Only the first parses it."""
 
 
-def read_definition(path: Optional[str], topology: str) -> Optional[Definition]:
+def read_definition(path: str | None, topology: str) -> Definition | None:
     """Return how a cluster file on this machine defines the topology, or None if it does not or cannot be read."""
     options = (read_topologies(path) or {}).get(topology) if path else None
     if not path or not isinstance(options, Mapping):
@@ -35,7 +34,7 @@ def hash_written_source(path: str, topology: str) -> str:
     return "" if "{{" in repr(_select_identity(written)) else _hash_options(written)
 
 
-def defines_topology(path: str, topology: str) -> Optional[bool]:
+def defines_topology(path: str, topology: str) -> bool | None:
     """Return whether a cluster file has a topology of this name, or None if the file cannot be read."""
     topologies = read_topologies(path)
     return None if topologies is None else topology in topologies
@@ -50,7 +49,7 @@ def is_withdrawn(definition: Definition, topology: str) -> bool:
         # A missing directory proves nothing, because a sandbox or a container may hide it.
         if name not in os.listdir(directory):
             return True
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     topologies = read_topologies(definition.path)
     if topologies is None:
@@ -72,18 +71,18 @@ def _select_identity(options: Mapping[str, Any]) -> list[Any]:
     return [strategy, config, options.get("driver"), scope]
 
 
-def read_topologies(path: str) -> Optional[Mapping[str, Any]]:
+def read_topologies(path: str) -> Mapping[str, Any] | None:
     """Return the topologies of a cluster file, or None if the file is unreadable, invalid or encrypted."""
     try:
         status = os.stat(path)
         with _PARSE_LOCK:
             return _parse_file(path, status.st_ctime_ns, status.st_size)
-    except (OSError, ValueError, ImportError):
+    except OSError, ValueError, ImportError:
         return None
 
 
 @lru_cache(maxsize=8)
-def _parse_file(path: str, _changed: int, _size: int) -> Optional[Mapping[str, Any]]:
+def _parse_file(path: str, _changed: int, _size: int) -> Mapping[str, Any] | None:
     import yaml  # a remote host may lack it
 
     loader: Any = type("AnyTagLoader", (getattr(yaml, "CSafeLoader", yaml.SafeLoader),), {})

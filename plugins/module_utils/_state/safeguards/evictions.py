@@ -6,9 +6,7 @@
 Each forced leave restarts or doubles an application's processes, and the application's own messages can undo it.
 """
 
-from __future__ import annotations
-
-from typing import AbstractSet, Iterable
+from collections.abc import Iterable, Set
 
 from ..._model.observation import Observation
 from ..._model.policy import PRUNE_WINDOW, SECONDS_PER_DAY
@@ -35,7 +33,7 @@ class Evictions:
         """Let this run disconnect the nodes once more, because a person has named them."""
         self._approved.update(names)
 
-    def record(self, names: AbstractSet[str], before: Observation) -> None:
+    def record(self, names: Set[str], before: Observation) -> None:
         """Store that the nodes were disconnected. Those that were not running are ignored."""
         now = self._store.clock().wall
         evicted = {
@@ -56,7 +54,7 @@ class Evictions:
             and (one.was_fenced or not self._fences)
         )
 
-    def forget(self, wanted: AbstractSet[str], observation: Observation) -> None:
+    def forget(self, wanted: Set[str], observation: Observation) -> None:
         """Forget the nodes that should be members again, and those that have stayed out."""
         now = self._store.clock().wall
 

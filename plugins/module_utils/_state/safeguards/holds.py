@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores the holds on steps that did harm, and the baseline against which later runs check the last steps."""
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import AbstractSet, Callable, Iterable, Optional, Sequence
+from collections.abc import Callable, Iterable, Sequence, Set
 
 from ..._model.harm import Baseline, Harm, Hold, HoldStatus, StepKey
 from ..._model.plan import CONNECT
@@ -31,10 +29,10 @@ class Holds:
     def __init__(self, store: StateStore) -> None:
         self.is_read_only = False
         self._store = store
-        self._preview: Optional[State] = None
+        self._preview: State | None = None
 
     @property
-    def baseline(self) -> Optional[Baseline]:
+    def baseline(self) -> Baseline | None:
         return self._state.baseline
 
     @property
@@ -69,7 +67,7 @@ class Holds:
             if not is_due
         ]
 
-    def replace_baseline(self, old: Optional[Baseline], new: Optional[Baseline]) -> None:
+    def replace_baseline(self, old: Baseline | None, new: Baseline | None) -> None:
         """Store the baseline ``new``, unless another run has meanwhile replaced ``old``."""
 
         def change(state: State) -> None:
@@ -81,7 +79,7 @@ class Holds:
     def hold_steps(self, harm: Harm) -> Sequence[Hold]:
         """Hold the steps that did the harm, and return their holds. Only lost links are tried again by a timer."""
         now = self._store.clock().wall
-        groups: dict[tuple[str, Optional[str], int], list[str]] = defaultdict(list)
+        groups: dict[tuple[str, str | None, int], list[str]] = defaultdict(list)
         for step in harm.steps:
             attempts = 1 + max((hold.attempts for hold in self._state.holds if hold.covers(step)), default=0)
             groups[step.kind, step.operation, attempts].append(step.node)
@@ -134,7 +132,7 @@ class Holds:
             self._store.update(change, synced=synced)
 
 
-def _without_steps(holds: Iterable[Hold], steps: AbstractSet[StepKey]) -> list[Hold]:
+def _without_steps(holds: Iterable[Hold], steps: Set[StepKey]) -> list[Hold]:
     kept = (
         hold._replace(nodes=tuple(node for node in hold.nodes if StepKey(hold.kind, node, hold.operation) not in steps))
         for hold in holds

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores the membership change in progress, and the members' IDs and names, for clusters such as etcd."""
 
-from __future__ import annotations
-
-from typing import AbstractSet, Callable, Mapping, Optional
+from collections.abc import Callable, Mapping, Set
 
 from ..._model.member_table import UNSTARTED, MemberEntry, MemberTable
 from ..._model.plan import CONNECT
@@ -14,7 +12,7 @@ from ..storage.records import PendingChange
 from ..storage.schema import State
 from ..storage.store import StateStore
 
-IsRequestOver = Callable[[str], bool]
+type IsRequestOver = Callable[[str], bool]
 """Return True if a member, given by id or name, can no longer make a change that was requested from it."""
 
 
@@ -28,7 +26,7 @@ class MembershipChangeState:
         self.identities: dict[str, dict[str, str]] = {}
 
     @property
-    def added_members(self) -> AbstractSet[str]:
+    def added_members(self) -> Set[str]:
         """The IDs of the members that this collection added to the cluster and that have not started yet."""
         return self._store.state.added_members
 
@@ -42,12 +40,12 @@ class MembershipChangeState:
         return self._store.state.intent is not None
 
     @property
-    def called_member(self) -> Optional[str]:
+    def called_member(self) -> str | None:
         """The ID or name of the member that received the request for the pending change, if there is one."""
         intent = self._store.state.intent
         return intent.asked_id or intent.asked if intent else None
 
-    def record_member_names(self, table: MemberTable, desired: AbstractSet[str]) -> None:
+    def record_member_names(self, table: MemberTable, desired: Set[str]) -> None:
         """Store each member's name in the discovery source, for use after the source stops listing the member.
 
         This name may differ from the member's name in the cluster. A stored name is discarded once the source uses it
@@ -105,7 +103,7 @@ class MembershipChangeState:
     def clear_pending_change(self) -> None:
         self._store.update(lambda state: setattr(state, "intent", None))
 
-    def pending_change(self, is_request_over: IsRequestOver) -> Optional[str]:
+    def pending_change(self, is_request_over: IsRequestOver) -> str | None:
         """Return a message about a membership change that was requested earlier and may still take effect, or None."""
         intent = self._store.state.intent
         if not intent or self._is_overridden or is_request_over(intent.asked_id or intent.asked):

@@ -7,10 +7,8 @@ Drivers that can create a cluster by joining nodes set ``cluster_id``, and any o
 after etcd's restore from a snapshot, another cluster is refused only if it would take in the former members.
 """
 
-from __future__ import annotations
-
+from collections.abc import Set
 from dataclasses import replace
-from typing import AbstractSet, Optional
 
 from ..._model.member_table import DataRevision, MemberTable, first_blocker, quorum_size
 from ..._model.names import abbreviate_names
@@ -33,11 +31,11 @@ class ClusterIdentity:
         self._allows_new = allows_new
 
     @property
-    def known_revision(self) -> Optional[DataRevision]:
+    def known_revision(self) -> DataRevision | None:
         """The revision that the cluster must have reached, unless a new cluster is allowed."""
         return None if self._allows_new else self._store.state.data_revision
 
-    def describe_mismatch(self, table: Optional[MemberTable]) -> Optional[str]:
+    def describe_mismatch(self, table: MemberTable | None) -> str | None:
         """Return an error message if the observed cluster is not the stored one and a new cluster is not allowed."""
         known = self._store.state.cluster
         if self._allows_new or not table or (known and _is_same_cluster(known, table)):
@@ -61,7 +59,7 @@ class ClusterIdentity:
             f"To give up the old cluster, {ALLOW_NEW_CLUSTER_ONCE}"
         )
 
-    def record_cluster(self, table: Optional[MemberTable], may_replace: bool) -> None:
+    def record_cluster(self, table: MemberTable | None, may_replace: bool) -> None:
         """Store the identity of the observed cluster, or update its stored member list.
 
         A different cluster replaces the stored one only if ``policy.allow_new_cluster`` is set.
@@ -87,7 +85,7 @@ class ClusterIdentity:
     def _record_revision(self, seen: DataRevision) -> None:
         """Raise the stored revision of this cluster. Only ``policy.allow_new_cluster`` lowers it, or ends a loss."""
 
-        def combine(known: Optional[DataRevision]) -> DataRevision:
+        def combine(known: DataRevision | None) -> DataRevision:
             if self._allows_new or not known or known.cluster != seen.cluster:
                 return seen
             return DataRevision(seen.cluster, max(known.number, seen.number), known.is_lost or seen.is_lost)
@@ -125,7 +123,7 @@ class ClusterIdentity:
         )
         return replace(observation, member_table=replace(table, blocker=first_blocker(blocker)))
 
-    def record_removal(self, names: AbstractSet[str]) -> None:
+    def record_removal(self, names: Set[str]) -> None:
         """Remove pruned members from the member list that is stored to recognise the cluster in later runs.
 
         Without a cluster ID, a one-node cluster is recognised only if its member list equals the stored list. Leftover
@@ -137,7 +135,7 @@ class ClusterIdentity:
             self._store.update(lambda state: setattr(state, "cluster", rest))
 
 
-def _describe_unread_majority(table: MemberTable) -> Optional[str]:
+def _describe_unread_majority(table: MemberTable) -> str | None:
     """Return a message if the listed nodes that do not respond outnumber the members of a cluster without an ID."""
     unread = table.missing.difference(table.foreign_nodes)
     if table.cluster_id is not None or not table.needs_leader or len(unread) <= len(table.entries):

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The records of the members that are in maintenance."""
 
-from __future__ import annotations
-
 import hashlib
 import os
-from typing import Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence
 
 from ..._io.awx_job import NAME_PREFIX
 from ..._io.process import is_process_running
@@ -32,7 +30,7 @@ class MaintenanceRecords:
         self.may_be_outdated = False
 
     def unexpired_records(
-        self, table: Optional[MemberTable] = None, nodes: Sequence[Node] = ()
+        self, table: MemberTable | None = None, nodes: Sequence[Node] = ()
     ) -> dict[str, MaintenanceRecord]:
         """Return the maintenance records that have not expired, keyed by each member's current name.
 
@@ -44,7 +42,7 @@ class MaintenanceRecords:
         now = self._store.clock().wall
         return key_by_current_name([record for record in stored.values() if record.until > now], table, nodes)
 
-    def describe_members(self, table: Optional[MemberTable], nodes: Sequence[Node] = ()) -> Mapping[str, str]:
+    def describe_members(self, table: MemberTable | None, nodes: Sequence[Node] = ()) -> Mapping[str, str]:
         """Return a message for each member that is in maintenance, and can return from it."""
         lost = self._records_of_lost_members(table)
         return {
@@ -56,7 +54,7 @@ class MaintenanceRecords:
             if record not in lost
         }
 
-    def end_for_lost_members(self, table: Optional[MemberTable]) -> bool:
+    def end_for_lost_members(self, table: MemberTable | None) -> bool:
         """Delete the records that would keep a lost member from being replaced. Return True if there were any."""
         lost = self._records_of_lost_members(table)
 
@@ -67,7 +65,7 @@ class MaintenanceRecords:
             self._store.update(delete)
         return bool(lost)
 
-    def _records_of_lost_members(self, table: Optional[MemberTable]) -> list[MaintenanceRecord]:
+    def _records_of_lost_members(self, table: MemberTable | None) -> list[MaintenanceRecord]:
         """Return the records that a failed rolling restart has left for members whose data is declared lost."""
         ids = {entry.id for entry in table.entries if entry.lost and entry.state != RUNS} if table else ()
         return [one for one in self._store.state.maintenance.values() if one.id in ids and is_abandoned(one)]
@@ -114,7 +112,7 @@ class MaintenanceRecords:
 
 
 def key_by_current_name(
-    records: Sequence[MaintenanceRecord], table: Optional[MemberTable], nodes: Sequence[Node]
+    records: Sequence[MaintenanceRecord], table: MemberTable | None, nodes: Sequence[Node]
 ) -> dict[str, MaintenanceRecord]:
     """Return the records under the names that their members have now.
 
@@ -152,12 +150,12 @@ def _has_process_ended(holder: str) -> bool:
     return os.access(f"/proc/{pid}/stat", os.R_OK) and process_identity(int(pid)) != holder
 
 
-def pod_of_node(node: Optional[Node]) -> str:
+def pod_of_node(node: Node | None) -> str:
     name = node and node.attributes.get("pod_name")
     return f"{node.attributes.get('namespace')}/{name}" if node and name else ""
 
 
-def _find_successor(record: MaintenanceRecord, nodes: Sequence[Node], is_sharded: bool) -> Optional[str]:
+def _find_successor(record: MaintenanceRecord, nodes: Sequence[Node], is_sharded: bool) -> str | None:
     """Return the listed node that has taken the place of a member that is gone.
 
     The node has the member's pod or name, or else is new in the source. A new node on another host counts only where
@@ -194,7 +192,7 @@ def describe_other_controller(holder: str) -> str:
     return controller if controller.startswith(NAME_PREFIX) else f"a run on another controller ({holder})"
 
 
-def pid_if_still_running(holder: str) -> Optional[int]:
+def pid_if_still_running(holder: str) -> int | None:
     """Return the PID from a stored process identity, if that process is still running on this host."""
     pid = holder.partition(":")[0]
     if not pid.isdecimal() or process_identity(int(pid)) != holder:

@@ -6,11 +6,10 @@
 A topology gets another state if its name, source, scope or ``memory`` is edited, and if another user runs it.
 """
 
-from __future__ import annotations
-
 import time
+from collections.abc import Hashable, Iterable, Iterator, Sequence, Set
 from contextlib import suppress
-from typing import AbstractSet, Hashable, Iterable, Iterator, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from ..._io.sharing import get_shared_instance
 from ..storage import schedules
@@ -33,7 +32,7 @@ class StoredPause(NamedTuple):
     pause: Pause
     state: State
     location: str
-    group: Optional[StateBackend]
+    group: StateBackend | None
 
 
 class SeenCluster(NamedTuple):
@@ -42,8 +41,8 @@ class SeenCluster(NamedTuple):
     topology: str
     listed: PausedCluster
     reads_project: bool
-    members: AbstractSet[str] = frozenset()
-    id: Optional[str] = None
+    members: Set[str] = frozenset()
+    id: str | None = None
 
 
 def list_pauses(backends: Sequence[StateBackend], now: ClockReading) -> Iterator[StoredPause]:
@@ -57,7 +56,7 @@ def list_pauses(backends: Sequence[StateBackend], now: ClockReading) -> Iterator
 
 
 def _parse_pauses(
-    states: Iterable[tuple[str, bytes]], group: Optional[StateBackend], now: ClockReading
+    states: Iterable[tuple[str, bytes]], group: StateBackend | None, now: ClockReading
 ) -> Iterator[StoredPause]:
     for location, content in states:
         try:

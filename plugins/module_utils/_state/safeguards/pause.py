@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines whether a topology is paused, by the option ``paused_until`` or by the module ``membership_pause``."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
@@ -31,10 +30,10 @@ class PauseSwitch:
         self._store, self._neighbours = store, neighbours
         until = cluster.topology.paused_until
         self._configured = Pause(until, "paused_until") if until else None
-        self._elsewhere: Optional[Pause] = None
-        self._seen: Optional[tuple[Discovery, Observation]] = None
+        self._elsewhere: Pause | None = None
+        self._seen: tuple[Discovery, Observation] | None = None
 
-    def pause_message(self, reread: bool = False) -> Optional[str]:
+    def pause_message(self, reread: bool = False) -> str | None:
         """Return the pause message if the topology is paused. ``reread`` reads the states again first."""
         stored = self._store.read_latest_state() if reread else None
         if stored:
@@ -79,13 +78,13 @@ class PauseSwitch:
             return other.pause
         return other.pause._replace(by=f"{other.pause.by} for topology {name!r}, which has the same nodes".strip())
 
-    def describe_cluster(self, nodes: Mapping[str, Optional[str]]) -> SeenCluster:
+    def describe_cluster(self, nodes: Mapping[str, str | None]) -> SeenCluster:
         cluster, topology = self.cluster, self.cluster.topology
         digests = hash_written_source(cluster.file, topology.name), hash_sources(topology)
         listed = PausedCluster(cluster.label, cluster.file, *digests, topology.driver, nodes)
         return SeenCluster(topology.name, listed, cluster.reads_project)
 
-    def set_or_clear_pause(self, pause: Optional[Pause], paused: Optional[PausedCluster] = None) -> None:
+    def set_or_clear_pause(self, pause: Pause | None, paused: PausedCluster | None = None) -> None:
         """Store a pause in the topology's own state, or delete the stored pause if None is given.
 
         :raises StateError: there is no usable state, so later runs would not find the pause.

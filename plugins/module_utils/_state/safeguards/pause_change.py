@@ -3,13 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Starts or ends a pause so that every run known to change the cluster sees it, or else fails before any change."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from contextlib import suppress
 from pathlib import Path
-from typing import Optional
 
 from ..storage import schedules
 from ..storage.backend import StateBackend, StateError
@@ -34,7 +31,7 @@ class PauseChange:
     :raises StateError: a run would miss the change, or the stored pause is another cluster's.
     """
 
-    def __init__(self, switch: PauseSwitch, store: StateStore, backend: StateBackend, pause: Optional[Pause]) -> None:
+    def __init__(self, switch: PauseSwitch, store: StateStore, backend: StateBackend, pause: Pause | None) -> None:
         self._switch, self._store, self._backend, self._pause = switch, store, backend, pause
         self._cluster, now = switch.cluster, store.clock()
         others = switch.list_other_pauses(now)
@@ -73,7 +70,7 @@ class PauseChange:
         except OSError as error:
             raise StateError(f"not all runs see the change, because {error.filename}: {error.strerror}") from error
 
-    def _check_owner(self, pause: Pause, paused: Optional[PausedCluster]) -> None:
+    def _check_owner(self, pause: Pause, paused: PausedCluster | None) -> None:
         """Protect the pause of another cluster that has the same state, as in a shared Kubernetes namespace."""
         own = self._seen.listed
         if not paused or not paused.nodes or have_common_node(own.nodes, paused.nodes):

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores which process each member of a mesh is, so that later runs recognise former members that still run."""
 
-from __future__ import annotations
-
-from typing import AbstractSet, Collection, Mapping
+from collections.abc import Collection, Mapping, Set
 
 from ..._model.graph import find_connected_groups
 from ..._model.member_table import MemberTable
@@ -126,7 +124,7 @@ class MemberProcesses:
         return [node for node in nodes if node.name not in stopped]
 
 
-def _find_joined_nodes(discovery: Discovery, observation: Observation) -> AbstractSet[str]:
+def _find_joined_nodes(discovery: Discovery, observation: Observation) -> Set[str]:
     """Return the island that has most of the listed nodes that respond, if any. The others may be foreign nodes."""
     if observation.is_full_mesh:
         return observation.members

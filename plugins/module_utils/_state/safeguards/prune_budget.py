@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Counts the nodes that any run has pruned recently, to enforce ``policy.max_prune`` across runs."""
 
-from __future__ import annotations
-
-from typing import AbstractSet
+from collections.abc import Set
 
 from ..._model.policy import PRUNE_WINDOW
 from ..storage.clock import format_utc
@@ -21,12 +19,12 @@ class PruneBudget:
         """Return the nodes that were pruned within PRUNE_WINDOW."""
         return frozenset(_recent_prunes(self._store.state, self._store.clock().seconds))
 
-    def last_removal_times(self, names: AbstractSet[str]) -> dict[str, str]:
+    def last_removal_times(self, names: Set[str]) -> dict[str, str]:
         """Return when each of these nodes was pruned, if it was among the last that were."""
         now, pruned = self._store.clock(), self._store.state.pruned
         return {name: format_utc(now.to_unix_time(at)) for name, at in pruned.items() if name in names}
 
-    def reserve_prunes(self, names: AbstractSet[str]) -> AbstractSet[str]:
+    def reserve_prunes(self, names: Set[str]) -> Set[str]:
         """Record prunes before they are made, so that they count even if the run is killed.
 
         :returns: the nodes that other runs have pruned since this run read the state. If there are any, nothing is
@@ -43,7 +41,7 @@ class PruneBudget:
         self._store.update(update_state, now, synced=True)
         return _recent_prunes(self._store.state, now.seconds).keys() - counted
 
-    def release_reserved_prunes(self, names: AbstractSet[str]) -> None:
+    def release_reserved_prunes(self, names: Set[str]) -> None:
         """Stop counting these nodes towards ``policy.max_prune``, because their planned prunes did not happen."""
 
         def update_state(state: State) -> None:

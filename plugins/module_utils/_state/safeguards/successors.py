@@ -6,9 +6,7 @@
 A listed node is identified by its pod if it has one, because a pod's address and name in the source can change.
 """
 
-from __future__ import annotations
-
-from typing import Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence
 
 from ..._model.member_table import RUNS, MemberTable
 from ..._model.nodes import Node
@@ -21,7 +19,7 @@ class Successors:
         self._store = store
 
     def record_members(
-        self, table: Optional[MemberTable], nodes: Sequence[Node], replaced: Optional[Mapping[str, str]] = None
+        self, table: MemberTable | None, nodes: Sequence[Node], replaced: Mapping[str, str] | None = None
     ) -> None:
         """Store the listed node of each running member. A dead member keeps its entry until it is removed.
 

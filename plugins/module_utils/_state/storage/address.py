@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses ``memory: kubernetes://NAMESPACE``, and names the object that holds a topology's state. Does no I/O."""
 
-from __future__ import annotations
-
 import hashlib
 import re
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 from urllib.parse import unquote
 
 from ..._kubernetes.names import is_dns_label
@@ -23,12 +21,12 @@ _FORM = f"Use an absolute path, or {SCHEME}NAMESPACE"
 
 class KubernetesAddress(NamedTuple):
     namespace: str
-    context: Optional[str] = None
-    kubeconfig: Optional[str] = None
+    context: str | None = None
+    kubeconfig: str | None = None
     uses_pod_credentials: bool = False
 
 
-def parse_address(memory: str) -> Optional[KubernetesAddress]:
+def parse_address(memory: str) -> KubernetesAddress | None:
     """Return the address in the option ``memory``, or None if the option names a directory.
 
     :raises OptionError: the value is a URL, but not a valid one. The message does not quote it, in case it has a token.

@@ -7,10 +7,9 @@ A back end stores the document of ``schema.py`` and a history, lists the other t
 time. Timers, claims, intents, pauses and maintenance are built on top of it.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Callable, Hashable, Iterator, NamedTuple, Optional, TypeVar
+from collections.abc import Callable, Hashable, Iterator
+from typing import TYPE_CHECKING, NamedTuple
 
 from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
@@ -20,8 +19,7 @@ from .schema import State
 if TYPE_CHECKING:
     from .reserve import Reserve
 
-T = TypeVar("T")
-Change = Callable[[State], None]
+type Change = Callable[[State], None]
 
 
 class StateError(ClusterError):
@@ -51,7 +49,7 @@ class StoredState(NamedTuple):
     """
 
     location: str
-    content: Optional[bytes]
+    content: bytes | None
     age: Callable[[], float]
     delete_command: str
 
@@ -70,14 +68,14 @@ class Lock:
     def note_last_acquired_time(self) -> None:
         """Save which run last acquired the lock, for ``was_contended``. Call this before reading the cluster."""
 
-    async def acquire(self, timeout: float) -> Optional[str]:
+    async def acquire(self, timeout: float) -> str | None:
         """Wait for the lock. Return None once this run holds it, or a description of the holder after the timeout.
 
         :raises StateError: the lock cannot be used.
         """
         return None
 
-    def describe_current_holder(self) -> Optional[str]:
+    def describe_current_holder(self) -> str | None:
         """Describe the run that holds the lock at this moment, if any.
 
         :raises StateError: the lock cannot be used.
@@ -106,7 +104,7 @@ class StateBackend(ABC):
     group: Hashable
     is_remote = False
     write_delay = 0.0
-    reserve: Optional[Reserve] = None
+    reserve: Reserve | None = None
     warn: Callable[[Finding], None]
 
     @abstractmethod
@@ -114,7 +112,7 @@ class StateBackend(ABC):
         """Return the time that all runs which share this state agree on."""
 
     @abstractmethod
-    def read(self, now: ClockReading) -> Optional[State]:
+    def read(self, now: ClockReading) -> State | None:
         """Return the state, or None if there is none. A back end may cache the state until :meth:`expire_cache`.
 
         :raises StateError: the state cannot be read.
@@ -153,9 +151,9 @@ class StateBackend(ABC):
     def create_lock(self) -> Lock:
         """Return this run's handle on the topology's lock."""
 
-    def expire_cache(self) -> None:  # noqa: B027 - most back ends have no cache
+    def expire_cache[T](self) -> None:  # noqa: B027 - most back ends have no cache
         """Make the next access see what other runs have written."""
 
-    def run_once(self, access: Callable[[], T]) -> T:
+    def run_once[T](self, access: Callable[[], T]) -> T:
         """Call a function that reads from this back end and returns JSON data. A replayed run reuses the result."""
         return access()

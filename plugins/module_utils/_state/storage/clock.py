@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A clock whose readings can be compared between processes and across reboots."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from functools import lru_cache

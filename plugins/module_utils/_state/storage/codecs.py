@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The building blocks that convert the values of the stored state to and from JSON, and check what they read."""
 
-from __future__ import annotations
-
-from typing import Any, Callable, Mapping, NamedTuple
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple
 
 _MAX_NUMBER = 1e14
 """The limit for numbers in the file. Valid times are smaller, and sums of such times can still be formatted."""
@@ -73,12 +72,12 @@ def record(kind: Any, *codecs: Codec) -> Codec:
     """Return the codec that stores the first fields of a named tuple as a list. Its other fields are not stored."""
 
     def encode(value: Any, document: Document) -> list[Any]:
-        return [codec.encode(one, document) for codec, one in zip(codecs, value)]
+        return [codec.encode(one, document) for codec, one in zip(codecs, value, strict=False)]
 
     def decode(stored: Any, document: Document) -> Any:
         if len(stored) < len(codecs):
             raise ValueError(f"{kind.__name__} has {len(stored)} of {len(codecs)} fields")
-        return kind(*(codec.decode(one, document) for codec, one in zip(codecs, stored)))
+        return kind(*(codec.decode(one, document) for codec, one in zip(codecs, stored, strict=False)))
 
     return _combine(encode, decode, *codecs) if len(codecs) == len(kind._fields) else Codec(encode, decode)
 

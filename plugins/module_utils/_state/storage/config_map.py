@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The back end that keeps a topology's state in a Kubernetes ConfigMap, where every controller can reach it."""
 
-from __future__ import annotations
-
 import contextlib
 import math
+from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
-from typing import Any, Iterator, Optional
+from typing import Any
 
 from ..._kubernetes.config_maps import ConfigMap
 from ..._model.findings import Code, Finding
@@ -36,7 +35,7 @@ class StateConfigMap(StateBackend):
     def __init__(self, namespace: StateNamespace, topology: str) -> None:
         self._object = StateObject(namespace, topology)
         self._lease = Lease(self._object)
-        self._delayed: Optional[tuple[Optional[str], bytes]] = None  # a stored document, and its unwritten successor
+        self._delayed: tuple[str | None, bytes] | None = None  # a stored document, and its unwritten successor
         self._has_connected = False
         self.location = self._object.location
         self.group = namespace
@@ -54,7 +53,7 @@ class StateConfigMap(StateBackend):
     def expire_cache(self) -> None:
         self._object.expire_cache()
 
-    def read(self, now: ClockReading) -> Optional[State]:
+    def read(self, now: ClockReading) -> State | None:
         with self._object.mutex:
             data = self._object.read()
             self._lease.describe_current_holder()  # a damaged lock makes the whole object unusable
@@ -67,7 +66,7 @@ class StateConfigMap(StateBackend):
     def update(self, change: Change, now: ClockReading, synced: bool) -> State:
         state = State()
 
-        def change_document(data: Data) -> Optional[Data]:
+        def change_document(data: Data) -> Data | None:
             nonlocal state
             self._lease.check_owner(data)
             time = self._on_server_clock(now)
@@ -128,13 +127,13 @@ class StateConfigMap(StateBackend):
         """Correct a reading that was taken before the API server first responded, for example during an outage."""
         return now._replace(wall=self._object.clock().to_unix_time(now.seconds))
 
-    def _newest_document(self, data: Data) -> Optional[bytes]:
+    def _newest_document(self, data: Data) -> bytes | None:
         stored = data.get(STATE_KEY)
         if self._delayed and self._delayed[0] == stored:
             return self._delayed[1]
         return None if stored is None else stored.encode()
 
-    def _decode(self, document: Optional[bytes], now: ClockReading) -> Optional[State]:
+    def _decode(self, document: bytes | None, now: ClockReading) -> State | None:
         try:
             return None if document is None else decode_state(document, now)
         except DamagedStateError:
@@ -165,7 +164,7 @@ def _encode_to_fit(state: State, now: ClockReading) -> bytes:
 def _has_newer_times(stored: State, state: State) -> bool:
     """Return True if other runs need to see the times that have advanced since the state was stored."""
 
-    def is_due(written: Optional[float], current: Optional[float]) -> bool:
+    def is_due(written: float | None, current: float | None) -> bool:
         return current is not None and current - (-math.inf if written is None else written) >= SIGN_OF_LIFE_INTERVAL
 
     has_new_poll = abs((state.polls.last or 0.0) - (stored.polls.last or 0.0)) > 0.01

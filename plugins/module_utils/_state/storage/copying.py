@@ -3,12 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copies a topology's state from a directory into another back end, merging it with what is already there."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 from contextlib import suppress
-from typing import Optional
 
 from ..._model.findings import Finding
 from ..._model.options import Topology
@@ -20,7 +17,7 @@ from .identity import hash_topology_on_any_controller
 from .schema import State
 
 
-def find_state_to_copy(directory: str, topology: Topology) -> Optional[StateFiles]:
+def find_state_to_copy(directory: str, topology: Topology) -> StateFiles | None:
     """Return the topology's files in a state directory, or None if it has none.
 
     The directory may come from a controller that reaches the source differently, so the name alone is enough.

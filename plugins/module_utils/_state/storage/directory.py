@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Names and creates a topology's subdirectory in the state directory (option ``memory``)."""
 
-from __future__ import annotations
-
 import grp
 import os
 import pwd

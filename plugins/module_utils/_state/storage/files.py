@@ -3,15 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The back end that keeps a topology's state in files, in its own subdirectory of the state directory."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import math
 import os
 import shlex
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
 from functools import partial
-from typing import Callable, ContextManager, Iterator, Optional
 
 from ..._model.findings import Code, Finding
 from .backend import Change, Lock, LostStateError, StateBackend, StateError, StoredState
@@ -39,9 +38,7 @@ class StateFiles(StateBackend):
     :param owner: the user who owns the directory, if root uses the directory of another user.
     """
 
-    def __init__(
-        self, folder: str, clock: Callable[[], ClockReading] = local_time, owner: Optional[int] = None
-    ) -> None:
+    def __init__(self, folder: str, clock: Callable[[], ClockReading] = local_time, owner: int | None = None) -> None:
         self.location = folder
         self.group = os.path.dirname(folder)
         self.reserve = Reserve(folder, clock, owner)
@@ -61,7 +58,7 @@ class StateFiles(StateBackend):
     def create_lock(self) -> Lock:
         return FileLock(self.location, format_utc(self.clock().wall), self._owner)
 
-    def read(self, now: ClockReading) -> Optional[State]:
+    def read(self, now: ClockReading) -> State | None:
         """Return the stored state. A new state must not take the place of a damaged one, as it would after an edit."""
         state = self._read_file_or_copy(now)
         if not state:
@@ -81,7 +78,7 @@ class StateFiles(StateBackend):
         except StateError:
             return
 
-    def _read_file_or_copy(self, now: ClockReading) -> Optional[State]:
+    def _read_file_or_copy(self, now: ClockReading) -> State | None:
         problems = []
         for path in (self._path, self._copy):
             try:
@@ -91,7 +88,7 @@ class StateFiles(StateBackend):
                     if path == self._path:
                         self._restart_doubtful_timers(state, file.fileno(), now)
                         return state
-            except (FileNotFoundError, NotADirectoryError):
+            except FileNotFoundError, NotADirectoryError:
                 continue
             except OSError as error:
                 raise StateError(f"state file {path} (option memory) cannot be read: {error.strerror}") from error
@@ -180,8 +177,8 @@ class StateFiles(StateBackend):
             ) from error
         for folder in folders:
             try:
-                content: Optional[bytes] = read_state(folder)
-            except (FileNotFoundError, NotADirectoryError):
+                content: bytes | None = read_state(folder)
+            except FileNotFoundError, NotADirectoryError:
                 continue  # its first run has not written it yet
             except OSError:
                 content = None
@@ -221,7 +218,7 @@ class StateFiles(StateBackend):
         finally:
             os.close(file)
 
-    def _hold_state_lock(self) -> ContextManager[None]:
+    def _hold_state_lock(self) -> AbstractContextManager[None]:
         return hold_file_lock(os.path.join(self.location, "state.lock"), self._owner)
 
     def _mark_file_as_outdated(self) -> None:

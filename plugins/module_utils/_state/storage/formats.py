@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The stored form of each record in the state."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping, Optional
+from collections.abc import Mapping
+from typing import Any
 
 from ..._model.harm import Baseline, Hold, StepKey
 from ..._model.member_table import DataRevision
@@ -55,7 +54,7 @@ _DEPARTURE_RETENTION = 7 * 86400.0
 """Seconds for which the departure of a node stays in the state file."""
 
 
-def _check_port(stored: Any) -> Optional[int]:
+def _check_port(stored: Any) -> int | None:
     port = int(check_number(stored or 0))
     return port if 0 < port < 2**16 else None
 

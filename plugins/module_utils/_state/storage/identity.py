@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Digests of the options that decide whether stored state still describes a topology."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os
-from typing import Any, Collection, Sequence
+from collections.abc import Collection, Sequence
+from typing import Any
 
 from ..._model.options import Source, Topology
 from ..._strategies.registry import get_capabilities, get_declared_options
@@ -35,7 +34,7 @@ def hash_topology_on_any_controller(topology: Topology) -> str:
 def hash_sources(topology: Topology) -> str:
     """Return a digest of where the topology's nodes come from, whatever its name, driver and scope."""
     identity: list[Any] = []
-    for one, options in zip(topology.source.parts, get_capabilities(topology.source)):
+    for one, options in zip(topology.source.parts, get_capabilities(topology.source), strict=False):
         identity += [one.strategy, *map(one.config.get, options.source)]
         if options.uses_kubernetes_api:
             identity.append(one.config.get("kubeconfig") or os.environ.get("KUBECONFIG"))

@@ -3,12 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Recognises scheduled runs and one-off jobs, and directories that end with a job's container."""
 
-from __future__ import annotations
-
 import os
 import re
 import socket
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from ..._io.awx_job import NAME_PREFIX, current_awx_job
 
@@ -40,7 +38,7 @@ def detect_run_context() -> RunContext:
     return RunContext("", is_scheduled)
 
 
-def topologies_to_make_current() -> Optional[list[str]]:
+def topologies_to_make_current() -> list[str] | None:
     """Return the topologies whose list this trial makes current, or None if this run is not a schedule's trial."""
     value = os.environ.get(_TRIAL_VARIABLE)
     return None if value is None else value.partition(":")[2].split(",")

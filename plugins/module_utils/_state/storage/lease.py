@@ -6,8 +6,6 @@
 Each write of the object is conditional, so a write that stores an intent also proves that the run still has the lock.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
@@ -15,7 +13,7 @@ import os
 import secrets
 import threading
 import time
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from ..._io.request_guard import RequestBlockedError
 from .backend import Lock, StateError
@@ -47,7 +45,7 @@ class Lease(Lock):
         self._run = ""  # this run's ID while it has the lease, or believes so
         self._renewed = (0.0, 0.0)
         self._released = threading.Event()
-        self._last_run: Optional[str] = None
+        self._last_run: str | None = None
 
     def note_last_acquired_time(self) -> None:
         self.was_contended, self._last_run = False, None
@@ -55,7 +53,7 @@ class Lease(Lock):
             record = self._decode(self._object.read())
             self._last_run = None if self._is_active(record) else record.run
 
-    async def acquire(self, timeout: float) -> Optional[str]:
+    async def acquire(self, timeout: float) -> str | None:
         now = asyncio.get_running_loop().time
         end = now() + timeout
         while not self._run:
@@ -65,13 +63,13 @@ class Lease(Lock):
             await asyncio.sleep(_RETRY_INTERVAL)
         return None
 
-    def describe_current_holder(self) -> Optional[str]:
+    def describe_current_holder(self) -> str | None:
         record = self._decode(self._object.read())
         return record.holder if self._is_active(record) else None
 
     def check_still_held(self) -> None:
         # The monotonic clock stops while a laptop sleeps, and the wall clock can be set back.
-        age = max(now - then for now, then in zip(_read_clocks(), self._renewed))
+        age = max(now - then for now, then in zip(_read_clocks(), self._renewed, strict=True))
         if self._run and age > VALID_FOR:
             raise RequestBlockedError(
                 f"this run could not renew its lock in {self._object.location} in time, so it sent no more requests"
@@ -85,7 +83,7 @@ class Lease(Lock):
             raise StateError(problem, is_temporary=True)
 
     def release(self) -> None:
-        def end_lease(data: Data) -> Optional[Data]:
+        def end_lease(data: Data) -> Data | None:
             record = self._decode(data)
             return _with_record(data, record._replace(until=0.0)) if record.run == run else None
 
@@ -95,12 +93,12 @@ class Lease(Lock):
             if run:
                 self._object.modify(end_lease)
 
-    def _try_to_acquire(self) -> Optional[str]:
+    def _try_to_acquire(self) -> str | None:
         """Take the lease if it is free. Otherwise, return the description of its holder."""
         run, started = secrets.token_hex(8), _read_clocks()
         found = LeaseRecord()
 
-        def take_free_lease(data: Data) -> Optional[Data]:
+        def take_free_lease(data: Data) -> Data | None:
             nonlocal found
             record = self._decode(data)
             if record.run == run:  # the write took effect, but its response was lost
@@ -150,7 +148,7 @@ class Lease(Lock):
         try:
             stored = json.loads(data[LOCK_KEY])
             record = LeaseRecord(str(stored["run"]), str(stored["holder"]), float(stored["until"]))
-        except (ValueError, TypeError, KeyError, OverflowError, RecursionError):
+        except ValueError, TypeError, KeyError, OverflowError, RecursionError:
             raise self._object.damaged_error(kind=StateError) from None
         # After the API server's clock was set back, a dead holder's lease would otherwise seem to last and last.
         if not record.until < self._object.clock().wall + 100 * DURATION:

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides where a topology's state is, from the option ``memory``, the environment and the host's schedules."""
 
-from __future__ import annotations
-
 import hashlib
 import os
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Callable, Iterator, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from ..._model.findings import Code, Finding
 from ..._model.options import Topology
@@ -36,16 +35,16 @@ class StateLocation(NamedTuple):
     ``alternatives``: where the state may be if another source was the first, each with its name for messages.
     """
 
-    backend: Optional[StateBackend]
+    backend: StateBackend | None
     warnings: Sequence[str] = ()
     alternatives: Sequence[tuple[StateBackend, str]] = ()
 
 
 def locate_state(
-    memory: Optional[str],
+    memory: str | None,
     topology: Topology,
     clock: Callable[[], ClockReading] = now,
-    cluster: Optional[ListedCluster] = None,
+    cluster: ListedCluster | None = None,
 ) -> StateLocation:
     """Find the topology's state. No request is sent, and nothing is created.
 
@@ -178,7 +177,7 @@ def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockR
     return StateLocation(StateFiles(_find_folder(default, cluster), clock), warnings)
 
 
-def _find_folders_of_schedule(name: str, topology: str) -> Optional[list[str]]:
+def _find_folders_of_schedule(name: str, topology: str) -> list[str] | None:
     """Return the schedule's subdirectories for topologies of this name, or None if the schedule has no state yet."""
     for directory in schedules.list_state_directories(name):
         try:

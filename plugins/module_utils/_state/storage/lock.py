@@ -3,13 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The file lock that lets only one run at a time change a cluster whose state is in a directory."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
 import os
-from typing import Optional
 
 from .backend import Lock, StateError
 from .directory import create_directory
@@ -28,12 +25,12 @@ class FileLock(Lock):
     :param owner: the user who owns the directory, if that is not the current user.
     """
 
-    def __init__(self, folder: str, began: str, owner: Optional[int] = None) -> None:
+    def __init__(self, folder: str, began: str, owner: int | None = None) -> None:
         self._path = os.path.join(folder, "turn.lock")
         self._owner = owner
         self._began = began
-        self._file: Optional[int] = None
-        self._marked: Optional[int] = None
+        self._file: int | None = None
+        self._marked: int | None = None
         self.was_contended = False
 
     def note_last_acquired_time(self) -> None:
@@ -41,7 +38,7 @@ class FileLock(Lock):
         with contextlib.suppress(StateError):  # acquire() reports it
             self._marked = None if self.describe_current_holder() else _read_last_acquired_time(self._path)
 
-    async def acquire(self, timeout: float) -> Optional[str]:
+    async def acquire(self, timeout: float) -> str | None:
         if self._file is not None:
             return None
         now = asyncio.get_running_loop().time
@@ -68,7 +65,7 @@ class FileLock(Lock):
             os.ftruncate(file, len(holder))
         return None
 
-    def describe_current_holder(self) -> Optional[str]:
+    def describe_current_holder(self) -> str | None:
         try:
             file = os.open(self._path, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW)
         except OSError:
@@ -97,5 +94,5 @@ def _describe_holder(holder: bytes) -> str:
     try:
         pid, host, began = json.loads(holder)
         return f"{describe_process(int(pid), str(host))} (started at {began})"
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return "another process"

@@ -7,15 +7,13 @@ That is the case with ``staging/`` and ``production/``. A state belongs to the c
 they list later. Another file shares it if it lists one of its nodes, as a second checkout does.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
-from typing import Mapping, Optional, Sequence
 
 from ..._model.addresses import canonical_ip
 from ..._model.errors import ClusterError
@@ -26,13 +24,13 @@ from .directory import read_state
 from .jobs import SCHEDULE_VARIABLE, detect_run_context
 from .schema import State, decode_state
 
-Nodes = Mapping[str, Optional[str]]
+type Nodes = Mapping[str, str | None]
 """The addresses of nodes, by name."""
 _REMOTE = re.compile(rb"(?m)^\s*url\s*=\s*(?:\w+://[^/\s]*|[^/\s]*:)?/*([^?\s]+?)/?(?:\.git)?/?(?:\?\S*)?\s*$")
 """The path in the URL of a repository's first remote, without the host, which may have credentials."""
 
 
-def label_file(path: Optional[str]) -> str:
+def label_file(path: str | None) -> str:
     """Return a name for a cluster file that is the same in all clones of its git repository, or else its path."""
     if not path:
         return ""
@@ -48,7 +46,7 @@ def label_file(path: Optional[str]) -> str:
 def have_common_node(ours: Nodes, theirs: Nodes) -> bool:
     """Return True if a name is in both lists, unless its two IP addresses, or its two host names, differ."""
 
-    def may_be_equal(one: Optional[str], other: Optional[str]) -> bool:
+    def may_be_equal(one: str | None, other: str | None) -> bool:
         if not (one and other) or bool(canonical_ip(one)) != bool(canonical_ip(other)):
             return True
         return (canonical_ip(one) or one.lower()) == (canonical_ip(other) or other.lower())
@@ -70,7 +68,7 @@ class ListedCluster:
     ``is_confirmed``: whether :meth:`find_state` has shown the state to be this cluster's, so it may store the label.
     """
 
-    def __init__(self, topology: Topology, file: Optional[str]) -> None:
+    def __init__(self, topology: Topology, file: str | None) -> None:
         self.topology, self.file, self.is_confirmed = topology, file or "", False
         self.reads_project = any(one.reads_project for one in strategies.get_capabilities(topology.source))
         schedule = os.environ.get(SCHEDULE_VARIABLE)
@@ -84,7 +82,7 @@ class ListedCluster:
         except ClusterError:
             return {}
 
-    def find_state(self, folder: str, owners: Sequence[str] = ()) -> Optional[str]:
+    def find_state(self, folder: str, owners: Sequence[str] = ()) -> str | None:
         """Return the folder that has this cluster's state: the given one or a namesake's. None if all have others.
 
         :param owners: more labels to which the given folder belongs.
@@ -126,5 +124,5 @@ class ListedCluster:
 def _read(folder: str) -> State:
     try:
         return decode_state(read_state(folder), now())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return State()

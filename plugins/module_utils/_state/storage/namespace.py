@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The access to the state objects in one Kubernetes namespace, which all topologies of a process share."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import threading
 import time
+from collections.abc import Generator, Hashable, Mapping
 from contextlib import contextmanager
-from typing import Any, Hashable, Iterator, Mapping, Optional, Union
+from typing import Any
 
 from ..._io.sharing import get_shared_instance
 from ..._kubernetes import auth
@@ -61,7 +60,7 @@ class StateNamespace:
         self._address = address
         self._options = options
         self._lock = threading.Lock()
-        self._listed: Optional[tuple[float, Union[Mapping[str, ConfigMap], StateError]]] = None
+        self._listed: tuple[float, Mapping[str, ConfigMap] | StateError] | None = None
 
     def list_objects(self, exact: bool) -> Mapping[str, ConfigMap]:
         """Return the state objects by name. Unless ``exact`` is set, a recent list or its error is reused.
@@ -73,7 +72,7 @@ class StateNamespace:
         with self._lock:
             if not self._listed or time.monotonic() - self._listed[0] > _LIST_LIFETIME:
                 try:
-                    found: Union[Mapping[str, ConfigMap], StateError] = self._list()
+                    found: Mapping[str, ConfigMap] | StateError = self._list()
                 except StateError as error:
                     found = error
                 self._listed = time.monotonic(), found
@@ -87,7 +86,7 @@ class StateNamespace:
         return shlex.join(["kubectl", *options, "--namespace", self._address.namespace, "delete", "configmap", name])
 
     @contextmanager
-    def translate_errors(self) -> Iterator[None]:
+    def translate_errors(self) -> Generator[None]:
         """Raise the client's errors as ``StateError``."""
         try:
             yield

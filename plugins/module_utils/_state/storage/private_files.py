@@ -7,15 +7,13 @@ With ``owner``, root works in the directory of that user, such as the user of a 
 user, and nothing that the user puts in the directory can redirect a write.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import fcntl
 import os
 import stat
 import time
-from typing import Iterator, Optional
+from collections.abc import Generator
 
 from .backend import StateError
 
@@ -27,14 +25,14 @@ _LOCK_TIMEOUT = 2.0
 _RETRY_INTERVAL = 0.005
 
 
-def open_private(path: str, owner: Optional[int] = None) -> int:
+def open_private(path: str, owner: int | None = None) -> int:
     """Open a file for reading and writing, and create it if it is missing."""
     with _locate(path, owner) as (name, folder):
         return _open(name, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, folder)
 
 
 def replace_file(
-    path: str, content: bytes, synced: bool = False, owner: Optional[int] = None, mode: Optional[int] = None
+    path: str, content: bytes, synced: bool = False, owner: int | None = None, mode: int | None = None
 ) -> None:
     """Replace a file atomically. With ``synced``, the new content is on the disk when this returns."""
     with _locate(path, owner) as (name, folder):
@@ -57,13 +55,13 @@ def replace_file(
         _sync_folder(os.path.dirname(path))
 
 
-def set_modification_time(path: str, seconds: int, owner: Optional[int] = None) -> None:
+def set_modification_time(path: str, seconds: int, owner: int | None = None) -> None:
     with _locate(path, owner) as (name, folder):
         os.utime(name, (seconds, seconds), dir_fd=folder, follow_symlinks=False)
 
 
 @contextlib.contextmanager
-def _locate(path: str, owner: Optional[int]) -> Iterator[tuple[str, Optional[int]]]:
+def _locate(path: str, owner: int | None) -> Generator[tuple[str, int | None]]:
     """Yield a name for the file, and the open directory to which the name is relative, if there is an ``owner``."""
     if owner is None:
         yield path, None
@@ -77,7 +75,7 @@ def _locate(path: str, owner: Optional[int]) -> Iterator[tuple[str, Optional[int
         os.close(folder)
 
 
-def _open(name: str, flags: int, folder: Optional[int]) -> int:
+def _open(name: str, flags: int, folder: int | None) -> int:
     file = os.open(name, flags | os.O_NOFOLLOW | os.O_NONBLOCK, 0o600, dir_fd=folder)
     try:
         if folder is not None:
@@ -124,7 +122,7 @@ def try_to_lock(file: int, shared: bool = False) -> bool:
 
 
 @contextlib.contextmanager
-def hold_file_lock(path: str, owner: Optional[int] = None) -> Iterator[None]:
+def hold_file_lock(path: str, owner: int | None = None) -> Generator[None]:
     """Hold a file lock briefly, while the caller reads and writes a file.
 
     :raises StateError: another process holds the lock for too long, or the file system does not support locks.

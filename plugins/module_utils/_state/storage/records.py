@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The records that the stored state consists of."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping, NamedTuple, Optional
+from collections.abc import Mapping
+from typing import Any, NamedTuple
 
 
 class Pause(NamedTuple):
@@ -29,7 +28,7 @@ class PausedCluster(NamedTuple):
     definition: str
     sources: str
     driver: str
-    nodes: Mapping[str, Optional[str]]
+    nodes: Mapping[str, str | None]
 
 
 class MaintenanceRecord(NamedTuple):
@@ -53,10 +52,10 @@ class MaintenanceRecord(NamedTuple):
     holder: str = ""
     name: str = ""
     pod: str = ""
-    listed: Optional[tuple[str, ...]] = None
+    listed: tuple[str, ...] | None = None
     voter: bool = False
     rolling: str = ""
-    run_id: Optional[str] = None
+    run_id: str | None = None
     is_restart_due: bool = False
 
 
@@ -112,9 +111,9 @@ class MemberProcess(NamedTuple):
     """
 
     incarnation: str
-    address: Optional[str]
-    port: Optional[int]
-    unlisted_at: Optional[float] = None
+    address: str | None
+    port: int | None
+    unlisted_at: float | None = None
 
 
 class Eviction(NamedTuple):

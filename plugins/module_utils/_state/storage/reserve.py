@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A file beside the state whose space is allocated in advance, so that it can be overwritten on a full disk."""
 
-from __future__ import annotations
-
 import os
+from collections.abc import Callable, Generator
 from contextlib import contextmanager, suppress
-from typing import Callable, Iterator, Optional
 
 from .backend import Change, StateError
 from .clock import ClockReading
@@ -25,11 +23,11 @@ class Reserve:
     A write is not atomic, so the reserve must hold nothing that guards a member. A damaged reserve counts as empty.
     """
 
-    def __init__(self, folder: str, clock: Callable[[], ClockReading], owner: Optional[int]) -> None:
+    def __init__(self, folder: str, clock: Callable[[], ClockReading], owner: int | None) -> None:
         self._folder, self._clock, self._owner = folder, clock, owner
         self._path = os.path.join(folder, _FILE)
 
-    def read(self) -> Optional[State]:
+    def read(self) -> State | None:
         """Return the content, or None if the reserve is not in use."""
         if os.path.exists(self._path):
             with suppress(StateError), self._open() as file:
@@ -55,13 +53,13 @@ class Reserve:
         with suppress(StateError), self._open() as file:
             _overwrite(file, b"")
 
-    def _decode(self, file: int) -> Optional[State]:
+    def _decode(self, file: int) -> State | None:
         with suppress(ValueError):
             return decode_state(os.pread(file, os.fstat(file).st_size, 0), self._clock())
         return None
 
     @contextmanager
-    def _open(self) -> Iterator[int]:
+    def _open(self) -> Generator[int]:
         if self._owner is None:
             create_directory(self._folder)  # refuses a directory in which another user could plant events
         try:

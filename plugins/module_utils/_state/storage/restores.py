@@ -7,13 +7,12 @@ Such a state lacks the later polls, which may have listed a missing member again
 Each write records the identity of the file or object that it goes to (``State.container``). A copy cannot keep that.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 import struct
+from collections.abc import Mapping
 from functools import lru_cache
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from ..._kubernetes.names import FIELD_MANAGER
 from .clock import ClockReading
@@ -101,7 +100,7 @@ def _load_c_library() -> Any:
     return ctypes.CDLL(None)
 
 
-def _read_birth_time(file: int) -> Optional[float]:
+def _read_birth_time(file: int) -> float | None:
     """Return when an open file was created, or None if Linux or the file system does not report that."""
     try:
         import ctypes  # some builds of Python lack it
@@ -109,7 +108,7 @@ def _read_birth_time(file: int) -> Optional[float]:
         result = ctypes.create_string_buffer(_STATX_SIZE)
         if _load_c_library().statx(file, b"", _AT_EMPTY_PATH, _STATX_BTIME, result):
             return None
-    except (ImportError, AttributeError, OSError):
+    except ImportError, AttributeError, OSError:
         return None
     seconds, nanoseconds = struct.unpack_from("=qI", result, _BTIME_OFFSET)
     return float(seconds + nanoseconds / 1e9) if struct.unpack_from("=I", result)[0] & _STATX_BTIME else None

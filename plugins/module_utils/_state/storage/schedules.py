@@ -7,15 +7,14 @@ Only its user can read a schedule's state. Each schedule on a host therefore has
 notice of each pause. The controller that installs a schedule elsewhere keeps a record in its own home.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os
 import socket
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Iterator, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 SCHEDULES = "/etc/selfheal"
 HOMES = "/var/lib/selfheal"
@@ -57,7 +56,7 @@ def notice_directory(schedule: str) -> Path:
     return Path(f"{SCHEDULES}-{schedule}.pauses")
 
 
-def read_public_record(schedule: str) -> Optional[ScheduleRecord]:
+def read_public_record(schedule: str) -> ScheduleRecord | None:
     """Return the record of a schedule on this host, or None if release 1 installed it."""
     return _read_record(Path(f"{SCHEDULES}-{schedule}.json"))
 
@@ -97,11 +96,11 @@ def _records_directory() -> Path:
     return Path(os.path.expanduser(ansible_home()), "selfheal.schedules")
 
 
-def _read_record(path: Path) -> Optional[ScheduleRecord]:
+def _read_record(path: Path) -> ScheduleRecord | None:
     try:
         stored = json.loads(path.read_bytes())
         return ScheduleRecord(*(stored[field] for field in ScheduleRecord._fields))
-    except (OSError, ValueError, TypeError, KeyError):
+    except OSError, ValueError, TypeError, KeyError:
         return None
 
 

@@ -7,11 +7,10 @@ The key ``saved`` is the time at which the file was written. A file with a newer
 needs no new version: a file without the key gives the field's default.
 """
 
-from __future__ import annotations
-
 import json
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, fields
-from typing import Any, Callable, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from ..._model.harm import Baseline, Hold
 from ..._model.member_table import DataRevision
@@ -59,14 +58,14 @@ class NewerVersionError(ValueError):
 class _Declaration(NamedTuple):
     codec: Codec
     key: str
-    merge: Optional[Callable[[Any, Any], Any]]
+    merge: Callable[[Any, Any], Any] | None
 
 
 def _stored(
     codec: Codec,
     default: Callable[[], Any],
     key: str = "",
-    merge: Optional[Callable[[Any, Any], Any]] = None,
+    merge: Callable[[Any, Any], Any] | None = None,
     compare: bool = True,
 ) -> Any:
     """Declare a field of the state.
@@ -79,7 +78,7 @@ def _stored(
     return field(default_factory=default, compare=compare, metadata={_Declaration: _Declaration(codec, key, merge)})
 
 
-def _optional(codec: Codec, merge: Optional[Callable[[Any, Any], Any]] = None) -> Any:
+def _optional(codec: Codec, merge: Callable[[Any, Any], Any] | None = None) -> Any:
     return _stored(optional(codec), lambda: None, merge=merge)
 
 
@@ -109,7 +108,7 @@ class State:
     """A digest of the source, driver and scope that the polls belong to."""
     longest: dict[str, DnsAnswerMetadata] = _stored(formats.ANSWERS_BY_QUERY, dict)
     """The answer with the longest TTL for each DNS query, used to detect cached answers."""
-    nodes: dict[str, Optional[str]] = _stored(map_of(optional(TEXT)), dict, merge=_keep_both)
+    nodes: dict[str, str | None] = _stored(map_of(optional(TEXT)), dict, merge=_keep_both)
     """The nodes that the topology claims (other topologies must not prune them), with their addresses."""
     unlisted: dict[str, AbsenceCount] = _stored(map_of(formats.ABSENCE_COUNT), dict)
     """The claimed nodes that recent polls have omitted."""
@@ -122,13 +121,13 @@ class State:
     """The recent Kubernetes Events of a schedule with several pods."""
     members: list[str] = _stored(list_of(TEXT), list)
     """The members that the last run observed."""
-    roster: Optional[dict[str, KnownMember]] = _optional(map_of(formats.KNOWN_MEMBER))
+    roster: dict[str, KnownMember] | None = _optional(map_of(formats.KNOWN_MEMBER))
     """The members according to the events so far."""
     roster_owner: str = _stored(TEXT, str)
     """The copy of the project that last changed the roster."""
     announced: dict[str, str] = _stored(map_of(TEXT), dict)
     """The lasting conditions, such as a failure, whose start has had its event."""
-    backlog: Optional[Backlog] = _optional(formats.BACKLOG)
+    backlog: Backlog | None = _optional(formats.BACKLOG)
     """The events for the hook ``on_event``, or None if the topology has no such hook."""
     hook_attempts: dict[str, HookAttempts] = _stored(map_of(formats.HOOK_ATTEMPTS), dict)
     """The waiting events for which the hook was started, by their IDs. The event of the latest attempt comes last."""
@@ -156,15 +155,15 @@ class State:
     """Where the source last listed the members of a table that has only their names. The incarnations are empty."""
     list_owners: dict[str, ListOwner] = _stored(map_of(formats.LIST_OWNER), dict)
     """The copies of the project that have listed those members."""
-    lag_began: Optional[float] = _optional(TIME)
+    lag_began: float | None = _optional(TIME)
     """Since when only unlisted members of a mesh respond."""
-    cluster: Optional[KnownCluster] = _optional(formats.KNOWN_CLUSTER, merge=_prefer_stored)
+    cluster: KnownCluster | None = _optional(formats.KNOWN_CLUSTER, merge=_prefer_stored)
     """The cluster that the topology manages, if its driver can create one."""
     fork_peer: str = _stored(TEXT, str, merge=_prefer_own)
     """The listed node that has shown the members to be a fork, until it has stopped or agrees with them."""
-    data_revision: Optional[DataRevision] = _stored(optional(formats.DATA_REVISION), lambda: None)
+    data_revision: DataRevision | None = _stored(optional(formats.DATA_REVISION), lambda: None)
     """The highest revision that a run has seen. It grows all the time, so a ConfigMap gets it with the next write."""
-    verdict: Optional[LastVerdict] = _optional(formats.VERDICT)
+    verdict: LastVerdict | None = _optional(formats.VERDICT)
 
     pruned: dict[str, float] = _stored(map_of(TIME), dict, merge=_keep_latest)
     """When each node was last pruned."""
@@ -172,15 +171,15 @@ class State:
     """When each node left the cluster, if no discovery has listed it since."""
     evictions: dict[str, Eviction] = _stored(map_of(formats.EVICTION), dict, merge=_keep_both)
     """The running nodes that runs have disconnected from a mesh."""
-    changed: Optional[float] = _optional(TIME)
+    changed: float | None = _optional(TIME)
     """When a run last changed the cluster."""
-    intent: Optional[PendingChange] = _optional(formats.PENDING_CHANGE, merge=_prefer_own)
+    intent: PendingChange | None = _optional(formats.PENDING_CHANGE, merge=_prefer_own)
     """The last change to a member table, if it may still take effect."""
     added_members: frozenset[str] = _stored(TEXT_SET, frozenset, key="ours", merge=frozenset.union)
     """The IDs of the members that a run added and that have not started yet."""
 
-    pause: Optional[Pause] = _optional(formats.PAUSE)
-    paused_cluster: Optional[PausedCluster] = _optional(formats.PAUSED_CLUSTER)
+    pause: Pause | None = _optional(formats.PAUSE)
+    paused_cluster: PausedCluster | None = _optional(formats.PAUSED_CLUSTER)
     """Whose pause that is. Release 1 stores none."""
     maintenance: dict[str, MaintenanceRecord] = _stored(formats.MAINTENANCE, dict, key=_SEVERAL_KEYS)
     """The records of the members in maintenance, by name, with Unix times."""
@@ -188,20 +187,20 @@ class State:
         list_of(formats.HOLD), list, merge=lambda stored, own: list(dict.fromkeys(stored + own))
     )
     """The steps that did harm, with Unix times."""
-    baseline: Optional[Baseline] = _optional(formats.BASELINE, merge=_prefer_own)
+    baseline: Baseline | None = _optional(formats.BASELINE, merge=_prefer_own)
     """What the cluster had before the last steps, with a Unix time."""
 
-    began: Optional[float] = _optional(TIME)
+    began: float | None = _optional(TIME)
     """The time of the first run, or None if an older version of the collection created the file."""
-    ran: Optional[float] = _optional(TIME)
+    ran: float | None = _optional(TIME)
     """The time of the last run, whatever its outcome."""
-    scheduled: Optional[float] = _optional(TIME)
+    scheduled: float | None = _optional(TIME)
     """The time of the last scheduled run."""
-    schedule_gaps: Optional[list[float]] = _optional(list_of(formats.GAP))
+    schedule_gaps: list[float] | None = _optional(list_of(formats.GAP))
     """The installed interval, or the seconds between the last scheduled runs."""
-    schedule_version: Optional[str] = _optional(TEXT)
+    schedule_version: str | None = _optional(TEXT)
     """The collection's version in the last scheduled run."""
-    schedule_failure: Optional[ScheduleFailure] = _optional(formats.SCHEDULE_FAILURE)
+    schedule_failure: ScheduleFailure | None = _optional(formats.SCHEDULE_FAILURE)
     gaps: list[float] = _stored(list_of(formats.GAP), list)
     """The seconds between the last few runs."""
     job: str = _stored(TEXT, str)
@@ -210,11 +209,11 @@ class State:
     """A digest of the state file that was last copied into this state."""
     files: list[str] = _stored(list_of(TEXT), list)
     """The labels of the cluster files and schedules that the state belongs to, if the list of nodes is written."""
-    only_read: Optional[Definition] = _optional(formats.DEFINITION, merge=lambda stored, own: own and stored)
+    only_read: Definition | None = _optional(formats.DEFINITION, merge=lambda stored, own: own and stored)
     """The topology's definition, as long as all runs came from that file and only read the cluster."""
     container: dict[str, str] = _stored(map_of(TEXT), dict, compare=False)
     """The identity of the file or object to which the state was written. Earlier versions stored none."""
-    saved: Optional[ClockReading] = field(default=None, compare=False)
+    saved: ClockReading | None = field(default=None, compare=False)
     """When the document was written that this state was read from."""
 
     @property

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The ConfigMap that holds one topology's state, history and lock, and the compare-and-set loop that changes it."""
 
-from __future__ import annotations
-
 import random
 import secrets
 import threading
 import time
-from typing import Any, Callable, Dict, Mapping, Optional
+from collections.abc import Callable, Mapping
+from typing import Any
 
 from ..._kubernetes.config_maps import ConfigMap, ConflictError
 from .address import object_name
@@ -27,7 +26,7 @@ _KEPT_WRITES = 16
 _MAX_ATTEMPTS = 10
 _RETRY_DELAY = 0.02
 
-Data = Dict[str, str]
+type Data = dict[str, str]
 
 
 class StateObject:
@@ -42,7 +41,7 @@ class StateObject:
         self.location = f"{namespace.location}/{self.name}"
         self.mutex = threading.RLock()
         self._topology = topology
-        self._cached: Optional[ConfigMap] = None
+        self._cached: ConfigMap | None = None
         self._is_first_read = True
 
     def clock(self) -> ClockReading:
@@ -71,7 +70,7 @@ class StateObject:
             self.read()
             return dict((self._cached or {})["metadata"])
 
-    def modify(self, change: Callable[[Data], Optional[Data]]) -> None:
+    def modify(self, change: Callable[[Data], Data | None]) -> None:
         """Replace the data with what ``change`` makes of its newest version. If that is None, nothing is written.
 
         The change takes effect once, even if a response is lost and the repeated request causes a conflict.

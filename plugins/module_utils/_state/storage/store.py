@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Holds a topology's current state, and falls back to in-memory state while the back end is unusable."""
 
-from __future__ import annotations
-
-from typing import Callable, Optional
+from collections.abc import Callable
 
 from ..._model.findings import Finding
 from .backend import Change, LostStateError, StateBackend, StateError
@@ -38,7 +36,7 @@ class StateStore:
     def __init__(
         self,
         topology: str,
-        backend: Optional[StateBackend],
+        backend: StateBackend | None,
         clock: Callable[[], ClockReading],
         warn: Callable[[Finding], None],
     ) -> None:
@@ -50,7 +48,7 @@ class StateStore:
         self.write_delay = backend.write_delay if backend else 0.0
         self.reserve = backend.reserve if backend else None
         self.has_missed_updates = False
-        self.only_reads: Optional[Definition] = None
+        self.only_reads: Definition | None = None
         self.state = State(topology)
         self._topology = topology
         self._configured = backend
@@ -90,7 +88,7 @@ class StateStore:
     def retry_backend(self) -> None:
         self.backend = self._configured
 
-    def read_latest_state(self) -> Optional[State]:
+    def read_latest_state(self) -> State | None:
         """Read the state again, or return None if that fails. The next update reports the error."""
         if not self._configured:
             return None
@@ -102,7 +100,7 @@ class StateStore:
             self.has_missed_updates = True
             return None
 
-    def update(self, change: Change, now: Optional[ClockReading] = None, synced: bool = False) -> None:
+    def update(self, change: Change, now: ClockReading | None = None, synced: bool = False) -> None:
         """Apply a change to the newest state. With ``synced``, wait until the change is durable."""
         now = now or self.clock()
 

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Converts the state that an earlier release has stored, once, when it is read. A missing key needs no conversion."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 _FIRST_KEYS = ("topology", "looks", "longest", "nodes", "members", "pruned", "left", "verdict", "pause")
 """The keys that every version has written. All later keys are optional."""

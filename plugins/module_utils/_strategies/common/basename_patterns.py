@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the node names that match a ``node_basename`` pattern such as ``shop-*``, through the epmd of each host."""
 
-from __future__ import annotations
-
 import asyncio
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
-from typing import Any, Callable, Mapping, Sequence, Tuple, Union
+from typing import Any
 
 from ..._erldist import epmd
 from ..._model.errors import UnreachableError
@@ -21,7 +20,7 @@ _PLACEHOLDER = "basename-from-epmd"
 _MAX_CONCURRENT = 256
 _MAX_TIMEOUT = 5.0
 
-EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
+type EpmdAnswer = Sequence[tuple[str, int]] | str
 """The node names and distribution ports that one epmd lists, or the reason why the query failed."""
 
 
@@ -40,7 +39,7 @@ def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping
     unlisted = [Node(name) for name in sorted(found.still_running)]
     hosts = list(dict.fromkeys(_node_host(node) for node in (*found.nodes, *unlisted) if _has_placeholder_name(node)))
     timeout = min(config.get("timeout", _MAX_TIMEOUT), _MAX_TIMEOUT)
-    answers = dict(zip(hosts, asyncio.run(query_epmds(hosts, config["epmd_port"], timeout))))
+    answers = dict(zip(hosts, asyncio.run(query_epmds(hosts, config["epmd_port"], timeout)), strict=True))
     nodes, problems = _resolve_node_names(found.nodes, pattern, answers)
     still_running, more_problems = _resolve_node_names(unlisted, pattern, answers)
     return found.derive(

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Names the nodes of the DNS strategies by the template in ``config.node_host``."""
 
-from __future__ import annotations
-
-from typing import Any, Collection, Mapping
+from collections.abc import Collection, Mapping
+from typing import Any
 
 from ..._model.errors import OptionError
 from ..._model.findings import Code, Finding

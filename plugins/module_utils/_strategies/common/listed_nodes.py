@@ -7,9 +7,8 @@ An invalid entry makes the discovery partial, because it may describe a running 
 because the program's next output may be valid. If every entry is invalid, the discovery fails.
 """
 
-from __future__ import annotations
-
-from typing import Any, Iterable, Mapping, Optional, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from ..._io.programs import sanitize_program_message
 from ..._model.addresses import canonical_ip, parse_ip, why_address_is_unusable
@@ -63,7 +62,7 @@ def discovery_from_node_entries(
     return Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
 
 
-def _parse_listed_node(label: str, entry: Any, basename: Optional[str], verbatim: bool) -> Node:
+def _parse_listed_node(label: str, entry: Any, basename: str | None, verbatim: bool) -> Node:
     """Parse a node entry. A name without ``@`` becomes ``<basename>@<host>`` if ``node_basename`` is set.
 
     :raises OptionError: the entry is invalid.
@@ -75,7 +74,7 @@ def _parse_listed_node(label: str, entry: Any, basename: Optional[str], verbatim
     return node
 
 
-def _why_address_is_invalid(address: str) -> Optional[str]:
+def _why_address_is_invalid(address: str) -> str | None:
     if any(character.isspace() or character in "/@{" for character in address):
         return "is not a host, host:port or URL"
     if canonical_ip(address):

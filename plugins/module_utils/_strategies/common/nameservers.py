@@ -7,16 +7,15 @@ dnspython sends, receives and parses the messages. This module decides when to r
 drop EDNS and when to switch to TCP.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import socket
 import time
 import traceback
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import Endpoint, try_parse_endpoint
@@ -208,14 +207,14 @@ def _query_over_udp(server: Nameserver, queries: Sequence[Message], deadline: fl
             while (timeout := resend_at - time.monotonic()) > 0:
                 try:
                     return _receive_datagram(sock, queries, timeout)
-                except socket.timeout:
+                except TimeoutError:
                     break
                 except NameserverError as error:
                     is_first, skipped = not skipped, str(error)
                     if is_first and len(queries) > 1:
                         schedule = itertools.cycle(queries[::-1])
                         break
-    raise NameserverError(f"no valid answer: {skipped}") if skipped else socket.timeout()
+    raise NameserverError(f"no valid answer: {skipped}") if skipped else TimeoutError()
 
 
 def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: float) -> tuple[Message, Message]:
@@ -252,14 +251,14 @@ def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: fl
         with _translate_dns_errors():
             timeout = deadline - time.monotonic()
             return dns.query.tcp(query, server.address, timeout, server.port, one_rr_per_rrset=True), query
-    except (NameserverError, ConnectionResetError, BrokenPipeError):
+    except NameserverError, ConnectionResetError, BrokenPipeError:
         if not fallback:
             raise
     return _query_over_tcp(server, fallback, deadline)
 
 
 @contextlib.contextmanager
-def _translate_dns_errors() -> Iterator[None]:
+def _translate_dns_errors() -> Generator[None]:
     """Turn each error of dnspython into a :class:`NameserverError` or an ``OSError``."""
     import dns.exception
     import dns.query
@@ -269,7 +268,7 @@ def _translate_dns_errors() -> Iterator[None]:
     except OSError:
         raise
     except dns.exception.Timeout:
-        raise socket.timeout from None
+        raise TimeoutError from None
     except EOFError:
         raise NameserverError("the server closed the TCP connection before its answer was complete") from None
     except dns.query.BadResponse:

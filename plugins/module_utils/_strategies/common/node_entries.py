@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses one entry of a list of nodes: a name, or a dictionary with a name and details."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping, Optional
+from collections.abc import Mapping
+from typing import Any
 
 from ..._model.addresses import normalize_address, normalize_host
 from ..._model.endpoints import Endpoint, has_credentials, parse_endpoint, parse_port, try_parse_endpoint
@@ -18,7 +17,7 @@ _KEYS = ("name", "address", "port", "peer_port", "peer_address", "state", "attri
 _FORMAT_ADVICE = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example.net:2379 or app@10.0.0.1:4371"
 
 
-def parse_node(option: str, entry: Any, verbatim: bool, basename: Optional[str] = None) -> Node:
+def parse_node(option: str, entry: Any, verbatim: bool, basename: str | None = None) -> Node:
     """Parse one entry of a node list into a Node. The entry is a node name, or a dictionary with a name and details.
 
     :param basename: turns a name without ``@`` into ``<basename>@<host>``.
@@ -79,7 +78,7 @@ def _parse_node_from_mapping(option: str, entry: Mapping[str, Any], verbatim: bo
     return node._replace(state=state, attributes=dict(attributes))
 
 
-def _parse_peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
+def _parse_peer_address(option: str, given: Mapping[str, Any]) -> str | None:
     """Validate a node entry's ``peer_address``, and return it as a comma-separated string; None if it is not set."""
     if "peer_address" not in given:
         return None
@@ -110,7 +109,7 @@ def _set_node_address(option: str, node: Node, address: Any, verbatim: bool) -> 
     return _set_node_port(option, node, port)
 
 
-def _set_node_port(option: str, node: Node, port: Optional[int]) -> Node:
+def _set_node_port(option: str, node: Node, port: int | None) -> Node:
     if port and node.known_port not in (None, port):
         raise OptionError(
             option,
@@ -119,7 +118,7 @@ def _set_node_port(option: str, node: Node, port: Optional[int]) -> Node:
     return node._replace(port=port, port_is_hint=False) if port else node
 
 
-def _parse_port_field(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
+def _parse_port_field(option: str, given: Mapping[str, Any], key: str) -> int | None:
     if key in given and parse_port(given[key]) is None:
         raise OptionError(f"{option}.{key}", "is not a number from 1 to 65535")
     return parse_port(given.get(key))

@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the program that lists the nodes, for the strategies ``command`` and ``inventory``."""
 
-from __future__ import annotations
-
 import asyncio
 import os
-from typing import Any, Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ..._io import process
 from ..._model.errors import DiscoveryError, UnreachableError
@@ -24,9 +23,9 @@ def run_program(
     label: str,
     argv: Sequence[str],
     timeout: float,
-    directory: Optional[str],
+    directory: str | None,
     max_output: int,
-    environment: Optional[Mapping[str, str]] = None,
+    environment: Mapping[str, str] | None = None,
 ) -> process.FinishedCommand:
     """Run a program and return its output and exit status. A non-zero exit code does not raise an error.
 

@@ -11,12 +11,11 @@ dnspython's search list handling is avoided: it stops at the first search domain
 an address, so that one wildcard record in an earlier domain would hide all members.
 """
 
-from __future__ import annotations
-
 import time
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
@@ -74,7 +73,7 @@ class RecordsAnswer:
 
     records: tuple[Any, ...]
     addresses: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    ttl: Optional[int] = None
+    ttl: int | None = None
     cache_ttl: int = 0
     doubt: str = ""
 
@@ -208,7 +207,9 @@ def query_records(
     futures = list(map(start_daemon_thread, queries[1:]))  # starting a thread costs as much as a query
     results = [*(query() for query in queries[:1]), *(future.result() for future in futures)]
     received = {
-        rdtype: result for rdtype, result in zip(types, results) if isinstance(result, DnsAnswerWithServerAndTime)
+        rdtype: result
+        for rdtype, result in zip(types, results, strict=True)
+        if isinstance(result, DnsAnswerWithServerAndTime)
     }
     failures = [one for result in results if not isinstance(result, DnsAnswerWithServerAndTime) for one in result]
     text = name.to_text(omit_final_dot=True)
@@ -223,7 +224,7 @@ def query_records(
         tuple(
             f"DNS query {text} {rdtype}: "
             f"{'; '.join(_describe_failure(rdtype, failure, received) for failure in result)}"
-            for rdtype, result in zip(types, results)
+            for rdtype, result in zip(types, results, strict=True)
             if not isinstance(result, DnsAnswerWithServerAndTime)
         ),
         text,
@@ -252,7 +253,7 @@ def _describe_failure(
 
 def _query_servers(
     servers: Sequence[Nameserver], name: Name, rdtype: str, deadline: float, tcp: bool
-) -> Union[DnsAnswerWithServerAndTime, Sequence[NameserverFailure]]:
+) -> DnsAnswerWithServerAndTime | Sequence[NameserverFailure]:
     """Query the nameservers in turn, and return the first answer, or every server's error if none answers.
 
     The time until the deadline is divided equally among the servers that have not been tried yet.
@@ -290,7 +291,7 @@ def _query_following_cnames(
 
 def _confirm_over_tcp(
     server: Nameserver, name: Name, rdtype: str, deadline: float, answer: RecordsAnswer
-) -> Union[RecordsAnswer, CnameTarget]:
+) -> RecordsAnswer | CnameTarget:
     """Return the answer over TCP, or else the UDP answer with a doubt, so that its nodes can still join."""
     halfway = (time.monotonic() + deadline) / 2  # the nodes' addresses may need further queries
     try:
@@ -318,7 +319,7 @@ def _is_stale(response: Message) -> bool:
     return any(int.from_bytes(error[:2], "big") in _STALE_CODES for error in errors)
 
 
-def parse_dns_response(response: Message) -> Union[RecordsAnswer, CnameTarget]:
+def parse_dns_response(response: Message) -> RecordsAnswer | CnameTarget:
     """Return the answer in a response, or the alias to follow if the response ends at a CNAME.
 
     :raises NameserverError: the response is an error, a referral or a CNAME loop, or has no question.
@@ -359,7 +360,7 @@ def _negative_ttl(response: Message) -> int:
     return int(min((min(soa.ttl, soa[0].minimum) for soa in _select_rrsets(response.authority, "SOA")), default=300))
 
 
-def _select_rrsets(section: Sequence[RRset], rdtype: str, owner: Optional[Name] = None) -> list[RRset]:
+def _select_rrsets(section: Sequence[RRset], rdtype: str, owner: Name | None = None) -> list[RRset]:
     """Return the RRsets of class IN that have this type and, if given, this owner name."""
     import dns.rdataclass
     import dns.rdatatype
@@ -368,7 +369,7 @@ def _select_rrsets(section: Sequence[RRset], rdtype: str, owner: Optional[Name] 
     return [rrset for rrset in section if (rrset.rdclass, rrset.rdtype) == wanted and owner in (None, rrset.name)]
 
 
-def _record_data(rdtype: str, rdata: Any) -> Union[str, SrvRecord]:
+def _record_data(rdtype: str, rdata: Any) -> str | SrvRecord:
     """Convert a dnspython record to an :class:`SrvRecord` if it is an SRV record, and to a string otherwise."""
     if rdtype == "SRV":
         return SrvRecord(rdata.priority, rdata.weight, rdata.port, rdata.target.to_text())

@@ -8,18 +8,15 @@ records of a ClusterIP Service point to the Service's own name. See sections 2.3
 https://github.com/kubernetes/dns/blob/master/docs/specification.md
 """
 
-from __future__ import annotations
-
 import ipaddress
 from dataclasses import replace
-from typing import Optional
 
 from ..._model.addresses import normalize_host
 from ..._model.nodes import FAILED, Discovery
 from .resolver import QueryResult
 
 
-def service_from_dns_name(query: str) -> Optional[str]:
+def service_from_dns_name(query: str) -> str | None:
     """Extract the Service name from ``[_<port>._<protocol>.]<service>.<namespace>.svc.<zone>``, or return None."""
     labels = normalize_host(query).split(".")
     while labels and labels[0].startswith("_"):
@@ -27,7 +24,7 @@ def service_from_dns_name(query: str) -> Optional[str]:
     return ".".join(labels) if len(labels) > 3 and labels[2] == "svc" else None
 
 
-def service_cluster_ip(result: QueryResult, service: str, tcp: bool) -> Optional[str]:
+def service_cluster_ip(result: QueryResult, service: str, tcp: bool) -> str | None:
     """Return the ClusterIP of a Service that is not headless, or None.
 
     An address is a ClusterIP if the Service has at most one address per family and the address's PTR record is the
@@ -43,7 +40,7 @@ def service_cluster_ip(result: QueryResult, service: str, tcp: bool) -> Optional
     return None
 
 
-def not_headless_message(service: str, address: Optional[str] = None) -> str:
+def not_headless_message(service: str, address: str | None = None) -> str:
     """Return the error message for a Service that is not headless."""
     where = f"{service} at {address}" if address else service
     return f"{where} is a ClusterIP Service (a virtual IP): use its headless Service, which has clusterIP: None"

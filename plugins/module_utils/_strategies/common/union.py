@@ -3,10 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Combines the discoveries of a topology's sources into one, which is as doubtful as the most doubtful of them."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import Sequence
 
 from ..._model.findings import Code
 from ..._model.nodes import COMPLETE, EXTRA_SOURCE, FAILED, NODE_STATES, Discovery, Node, SourceListing
@@ -17,17 +15,17 @@ _EMPTY = "no nodes are listed. Check this source, or set allow_empty: true in it
 
 def unite(sources: Sequence[Source], discoveries: Sequence[Discovery]) -> Discovery:
     """Return the union of the sources' discoveries. It has failed if a source has, and no other lists a node."""
-    listings = tuple(map(_build_listing, sources, discoveries))
+    listings = tuple(map(_build_listing, sources, discoveries, strict=True))
     found = [
         one.derive(problems=[_EMPTY]) if one.status == COMPLETE and not (one.nodes or listing.allow_empty) else one
-        for listing, one in zip(listings, discoveries)
+        for listing, one in zip(listings, discoveries, strict=True)
     ]
     nodes, authoritative = _merge_nodes(found), all(one.authoritative for one in found)
     has_failed = not nodes and any(one.status == FAILED for one in found)
     code = Code.DISCOVERY_FAILED if has_failed else Code.DISCOVERY_PARTIAL
     problems = [
         replace(problem, cause=f"{source.label}: {problem.cause_or_summary}", code=code)
-        for source, one in zip(sources, found)
+        for source, one in zip(sources, found, strict=True)
         for problem in one.problems
     ]
     if has_failed:

@@ -7,10 +7,7 @@ Any host can send packets, so there are limits on packets per sender per second,
 and on the number of senders tracked. Exceeding a limit makes the discovery partial.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
-from typing import Optional
 
 from ..._model.errors import DiscoveryError
 from ..._model.nodes import Discovery, Node
@@ -67,7 +64,7 @@ class HeartbeatCollector:
         self._senders_by_name: dict[str, set[str]] = {}
         self._names_by_sender: dict[str, int] = {}
         self._ignored: dict[str, _IgnoredPackets] = {}
-        self._second: Optional[int] = None
+        self._second: int | None = None
         self._this_second: dict[tuple[str, int], int] = {}
 
     def collect_packet(self, packet: bytes, address: str, port: int, now: float) -> None:

@@ -8,15 +8,14 @@ libcluster node on the same machine and port therefore keeps receiving its unica
 sockets that share a port.
 """
 
-from __future__ import annotations
-
 import errno
 import ipaddress
 import socket
 import struct
 import sys
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from ..._model.errors import DiscoveryError, OptionError
 
@@ -40,7 +39,7 @@ class GossipChannel:
     address: str
     port: int
     is_group: bool
-    interface: Optional[str] = None
+    interface: str | None = None
     interface_option: str = "config.multicast_if"
 
     def __str__(self) -> str:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options of the strategy ``gossip``."""
 
-from __future__ import annotations
-
 from ..._model.errors import OptionError
 from ..._model.options import Option, StrategyOptions, duration_option, port_option
 

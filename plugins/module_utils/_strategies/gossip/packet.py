@@ -8,11 +8,9 @@ the packet is a 16-byte random IV followed by the heartbeat, padded (PKCS #7) an
 the SHA-256 of the secret. Heartbeats are not authenticated and have no timestamp.
 """
 
-from __future__ import annotations
-
 import hashlib
 import traceback
-from typing import Callable, Optional
+from collections.abc import Callable
 
 from ..._erldist.decoder import decode
 from ..._erldist.terms import Atom, TermError
@@ -50,11 +48,11 @@ class UnreadablePacketError(Exception):
         self.reason = reason
 
 
-PacketParser = Callable[[bytes], str]
-Decrypt = Callable[[bytes, bytes], Optional[bytes]]
+type PacketParser = Callable[[bytes], str]
+type Decrypt = Callable[[bytes, bytes], bytes | None]
 
 
-def build_packet_parser(secret: Optional[str]) -> PacketParser:
+def build_packet_parser(secret: str | None) -> PacketParser:
     """Return a function that extracts the node name from a packet, or raises UnreadablePacketError.
 
     :raises OptionError: ``secret`` cannot be written as UTF-8.
@@ -68,7 +66,7 @@ def build_packet_parser(secret: Optional[str]) -> PacketParser:
         raise OptionError("config.secret", "cannot be encoded in UTF-8") from None
     ciphers = [_aes_256_cbc(key) for key in keys]
 
-    def decrypt(iv: bytes, encrypted: bytes) -> Optional[bytes]:
+    def decrypt(iv: bytes, encrypted: bytes) -> bytes | None:
         plains = (cipher(iv, encrypted) for cipher in ciphers)
         return next((plain for plain in plains if plain and plain.startswith(_HEARTBEAT_PREFIX)), None)
 
@@ -124,7 +122,7 @@ def _aes_256_cbc(key: bytes) -> Decrypt:
         raise MissingLibraryError("cryptography", traceback.format_exc()) from error
     algorithm, padding = algorithms.AES(key), PKCS7(8 * _AES_BLOCK_BYTES)
 
-    def decrypt(iv: bytes, encrypted: bytes) -> Optional[bytes]:
+    def decrypt(iv: bytes, encrypted: bytes) -> bytes | None:
         """Decrypt and unpad the data; return None if the padding is invalid."""
         decryptor, unpadder = Cipher(algorithm, modes.CBC(iv)).decryptor(), padding.unpadder()
         padded = decryptor.update(encrypted) + decryptor.finalize()

@@ -7,12 +7,11 @@ A listener cannot know which nodes it missed, so a node that was not heard may s
 authoritative. This strategy sends no packets.
 """
 
-from __future__ import annotations
-
 import selectors
 import socket
 import time
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ..._model.errors import DiscoveryError
 from ..._model.nodes import Discovery

@@ -7,15 +7,14 @@ By default Ansible continues after most problems with a source, and exits with 0
 on was checked against ansible-core 2.19 and 2.22.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re
 import shutil
 import sys
 import tempfile
-from typing import Any, Collection, Iterator, Mapping, NamedTuple, Optional, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from ..._io.process import FinishedCommand
 from ..._model.errors import DiscoveryError
@@ -130,7 +129,7 @@ def _decrypt(config: Mapping[str, Any], path: str) -> bytes:
 
 
 def _describe_slips(
-    config: Mapping[str, Any], path: str, plugin: Optional[str], selected: Collection[str] = ()
+    config: Mapping[str, Any], path: str, plugin: str | None, selected: Collection[str] = ()
 ) -> list[str]:
     """Return a reason for each mistake in a static hosts file. ``plugin`` is None if Ansible could not parse it."""
     if plugin not in ("ini", "yaml", None):
@@ -185,7 +184,7 @@ def _parse_hosts(document: str) -> dict[str, Mapping[str, Any]]:
         # A host without variables appears only in its groups.
         names = {*variables, *(name for group in groups.values() for name in group.get("hosts", ()))}
         return {name: dict(variables.get(name, {})) for name in sorted(names)}
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+    except ValueError, LookupError, TypeError, AttributeError, RecursionError:
         raise DiscoveryError(f"{PROGRAM} printed invalid or incomplete JSON. Run it by hand to see why") from None
 
 

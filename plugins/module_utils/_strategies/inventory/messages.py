@@ -7,13 +7,11 @@ Ansible's messages quote keys, values and whole lines, even from an encrypted fi
 is replaced by a fixed text. Other messages, such as a cloud's, are quoted without the words that occur in the sources.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex
+from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
-from typing import Callable, Iterator, Optional, Sequence
 
 from ..._io.programs import sanitize_program_message
 from ..._io.secrets import MASK
@@ -90,7 +88,7 @@ class Messages:
         return inside if inside and os.path.abspath(inside) == path else path
 
     @property
-    def unparsed_path(self) -> Optional[str]:
+    def unparsed_path(self) -> str | None:
         """The source that no plugin could parse, if any."""
         unparsed = _UNPARSED.search(self._text)
         return unparsed[1] if unparsed else None
@@ -187,7 +185,7 @@ class Messages:
         return sanitize_program_message(" ".join(map(mask_word, line[:4096].split()))).rstrip(".")
 
     @cached_property
-    def _content(self) -> Optional[str]:
+    def _content(self) -> str | None:
         """The text of all files that Ansible may have parsed, or None if a part of that text is unknown."""
         texts = []
         for path in self._list_files():
@@ -222,7 +220,7 @@ def _drop_password_warnings(stderr: str) -> str:
     return "\n".join([*others, *lines[end:]])
 
 
-def _find_ini_line(path: str, message: str, decrypt: Callable[[str], bytes]) -> Optional[int]:
+def _find_ini_line(path: str, message: str, decrypt: Callable[[str], bytes]) -> int | None:
     """Return the number of the line that an error of the INI parser quotes, or None if that is not certain."""
     quote = _INI_QUOTE.search(message.partition("\n")[0])
     if not quote:

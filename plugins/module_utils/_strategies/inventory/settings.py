@@ -8,8 +8,6 @@ and vars plugins. Settings that define the inventory stay as the user set them, 
 ``ansible-inventory`` lists by hand: plugin paths, enabled plugins, file extensions, variable precedence, group names.
 """
 
-from __future__ import annotations
-
 import configparser
 import contextlib
 import os

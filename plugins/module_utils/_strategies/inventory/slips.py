@@ -6,12 +6,11 @@
 A finding gives a line number and never quotes the file, because any word in it may be a secret.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections import Counter
-from typing import Any, Iterable, Iterator, NamedTuple, Optional
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
 
 from ..._model.findings import Code, Finding
 from .messages import YAML_SUFFIXES
@@ -67,7 +66,7 @@ class _Entry(NamedTuple):
         return any(entry.name == "ansible_host" for entry in _entries(self.value))
 
 
-def find_slips(path: str, content: bytes, plugin: Optional[str], selected: Iterable[str] = ()) -> list[Finding]:
+def find_slips(path: str, content: bytes, plugin: str | None, selected: Iterable[str] = ()) -> list[Finding]:
     """Return the mistakes in a static hosts file.
 
     :param content: the file's content, decrypted.
@@ -104,7 +103,7 @@ def _compose(content: bytes) -> Any:
         return None
     try:
         return yaml.compose(content, getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-    except (yaml.YAMLError, RecursionError):
+    except yaml.YAMLError, RecursionError:
         return None
 
 

@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``inventory``: each host that a pattern selects in Ansible inventory sources is a node."""
 
-from __future__ import annotations
-
 import re
 import socket
 from collections import Counter
+from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from typing import Any, Mapping, Optional, Union
+from typing import Any
 
 from ..._model.addresses import canonical_ip, normalize_address, shorten_host
 from ..._model.aliases import host_of, nested_strings
@@ -119,7 +118,7 @@ def discovery_from_hosts(
         except ValueError as error:
             skipped.append(f"{label} is skipped: {error}")
             continue
-        for host, entry in zip(instances, own_entries):
+        for host, entry in zip(instances, own_entries, strict=False):
             try:
                 entry["state"] = host.read_node_state(config["state_variable"])
             except ValueError as error:
@@ -134,7 +133,7 @@ def discovery_from_hosts(
     return discovery_from_node_entries(entries, config, list(dict.fromkeys(reasons)), skipped)
 
 
-def _split_by_port(variables: Mapping[str, Any], port_variable: Optional[str]) -> list[Mapping[str, Any]]:
+def _split_by_port(variables: Mapping[str, Any], port_variable: str | None) -> list[Mapping[str, Any]]:
     """Return the host's variables once for each port, if ``port_variable`` holds a list of ports."""
     ports = _look_up(variables, port_variable) if port_variable else None
     if not (port_variable and isinstance(ports, list)):
@@ -158,12 +157,12 @@ def _find_aliases_of_ssh_hosts(hosts: Mapping[str, Mapping[str, Any]]) -> set[st
         endpoint = try_parse_endpoint(name)
         try:
             return bool(endpoint and socket.getaddrinfo(endpoint.host, None))
-        except (OSError, UnicodeError):
+        except OSError, UnicodeError:
             return False
 
     names = [name for name, values in hosts.items() if _OLD_ADDRESS in values and _DEFAULT_ADDRESS not in values]
     with ThreadPoolExecutor(_MAX_CONCURRENT_LOOKUPS) as pool:
-        return {name for name, found in zip(names, pool.map(resolves, names)) if not found}
+        return {name for name, found in zip(names, pool.map(resolves, names), strict=True) if not found}
 
 
 def _find_addresses_by_host(hosts: Mapping[str, Mapping[str, Any]]) -> dict[str, set[str]]:
@@ -182,7 +181,7 @@ def _find_addresses_by_host(hosts: Mapping[str, Mapping[str, Any]]) -> dict[str,
     return {name: {address for _key, address in pairs - shared} for name, pairs in found.items()}
 
 
-def _find_address(variable: str, text: str) -> Optional[str]:
+def _find_address(variable: str, text: str) -> str | None:
     """Return the IP address of a node name, URL or network interface, or a host name.
 
     A host name looks like a password, so it is taken only from a variable whose name marks it as a host name.
@@ -230,7 +229,7 @@ class _Host:
             "attributes": self._attributes,
         }
 
-    def _parse_endpoint(self, variable: str, port: Optional[int]) -> Endpoint:
+    def _parse_endpoint(self, variable: str, port: int | None) -> Endpoint:
         text = self._variable_as_text(variable)
         try:
             endpoint = parse_endpoint(text)
@@ -251,7 +250,7 @@ class _Host:
             **({ADDRESS_CANDIDATES: candidates} if candidates else {}),
         }
 
-    def read_node_state(self, variable: Optional[str]) -> Optional[str]:
+    def read_node_state(self, variable: str | None) -> str | None:
         """Return the node's state from the configured host variable, or None if no variable is configured.
 
         :raises ValueError: the variable is missing, or its value is not a state.
@@ -277,7 +276,7 @@ class _Host:
             )
         return HOST_NAME
 
-    def _read_port(self, variable: Optional[str]) -> Optional[int]:
+    def _read_port(self, variable: str | None) -> int | None:
         port = parse_port(self._variable_as_text(variable)) if variable else None
         if variable and port is None:
             raise ValueError(f"{variable} is not a port from 1 to 65535")
@@ -288,7 +287,7 @@ class _Host:
         self._attributes[variable] = self._read_value(variable)
         return str(self._attributes[variable])
 
-    def _read_value(self, variable: str) -> Union[str, int]:
+    def _read_value(self, variable: str) -> str | int:
         """Return the value of a host variable, which must be a plain string or a whole number."""
         value = _look_up(self._variables, variable)
         if isinstance(value, Mapping) and "__ansible_vault" in value:

@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``kubernetes``: lists and watches EndpointSlices, Endpoints or pods on the API server."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import re
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Callable, Mapping, Optional, Sequence
+from typing import Any
 
 from ..._io.tasks import run_until_first_error
 from ..._io.threads import to_thread
@@ -191,7 +190,7 @@ def build_list_request(config: Mapping[str, Any], namespace: str) -> ListRequest
     )
 
 
-def _join_selectors(first: str, second: Optional[str]) -> str:
+def _join_selectors(first: str, second: str | None) -> str:
     return f"{first},{second}" if second else first
 
 

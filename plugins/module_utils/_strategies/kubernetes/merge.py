@@ -7,11 +7,10 @@ A pod may be listed by several Services, in both address families, and by more t
 https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#duplicate-endpoints
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from operator import attrgetter
-from typing import Iterable, NamedTuple, Optional, Sequence
+from typing import NamedTuple
 
 from ..._model.nodes import NOT_READY, OTHER_ADDRESSES, PUBLISHED, READY, TERMINATING, Node
 
@@ -118,7 +117,7 @@ def _split_duplicate_endpoints(
     if len(set(keys)) == len(keys):
         return endpoints, []
     groups: dict[str, list[Endpoint]] = {}
-    for key, endpoint in zip(keys, endpoints):
+    for key, endpoint in zip(keys, endpoints, strict=True):
         groups.setdefault(key, []).append(endpoint)
     alone = [group[0] for group in groups.values() if len(group) == 1]
     return alone, [group for group in groups.values() if len(group) > 1]
@@ -141,7 +140,7 @@ def _merge_pod_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> 
         ] or endpoints
     if len(endpoints) == 1:
         return endpoints
-    by_address: dict[Optional[str], list[Endpoint]] = {}
+    by_address: dict[str | None, list[Endpoint]] = {}
     for endpoint in endpoints:
         by_address.setdefault(endpoint.node.address, []).append(endpoint)
     kept = [_merge_same_address_endpoints(same) for same in by_address.values()]
@@ -193,7 +192,7 @@ def _preferred_endpoint(endpoints: Sequence[Endpoint]) -> Endpoint:
     """Return the best endpoint for a node: ready ones first, then IPv4. The input order does not matter."""
     orders = [_endpoint_preference_sort_key(endpoint) for endpoint in endpoints]
     least = min(orders)
-    best = [endpoint for endpoint, order in zip(endpoints, orders) if order == least]
+    best = [endpoint for endpoint, order in zip(endpoints, orders, strict=True) if order == least]
     return best[0] if len(best) == 1 else min(best, key=lambda endpoint: repr(sorted(endpoint.node.attributes.items())))
 
 

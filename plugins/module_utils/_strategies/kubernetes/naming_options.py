@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks the options ``mode`` and ``node_host``, and finds the values that would match a node's real name."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ..._model.errors import OptionError
 from ..._model.host_templates import MODES, dashed_ip, derive_host_template, parse_host_form

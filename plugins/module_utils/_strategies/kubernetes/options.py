@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options of the strategy ``kubernetes``."""
 
-from __future__ import annotations
-
 import re
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ..._model.errors import OptionError
 from ..._model.host_templates import MODES, check_host_template

@@ -8,11 +8,10 @@ https://kubernetes.io/docs/reference/kubernetes-api/service-resources/endpoint-s
 https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Callable, Iterable, Mapping, Optional
+from typing import Any
 
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import parse_port
@@ -55,14 +54,14 @@ class NodeNamingRules:
     ``marks_published``: whether an unready pod that its Service publishes gets the attribute ``PUBLISHED``.
     """
 
-    basename: Optional[str]
+    basename: str | None
     host_form: str
     cluster_domain: str
-    service_name: Optional[str]
+    service_name: str | None
     selects: bool = False
-    label: Optional[str] = None
-    label_problem: Optional[str] = None
-    port_name: Optional[str] = None
+    label: str | None = None
+    label_problem: str | None = None
+    port_name: str | None = None
     marks_published: bool = False
 
     def with_basename_from_labels(self, labels: Mapping[str, Any]) -> NodeNamingRules:
@@ -76,7 +75,7 @@ class NodeNamingRules:
         what = f"is {value!r}, which is not valid before the @ of a node name" if value else "is missing"
         return replace(self, label_problem=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
 
-    def select_port(self, ports: Any, key: str = "port") -> Optional[int]:
+    def select_port(self, ports: Any, key: str = "port") -> int | None:
         """Return the number of the TCP port named ``config.port_name``; without that option, of the only TCP port.
 
         :param key: the field of a port entry that holds the port number.
@@ -91,19 +90,17 @@ class NodeNamingRules:
         }
         return numbers.pop() if len(numbers) == 1 else None
 
-    def needs_pod_ip(self, hostname: Optional[str]) -> bool:
+    def needs_pod_ip(self, hostname: str | None) -> bool:
         """Return True if the node name of a pod with this host name is built from the pod's IP address.
 
         Otherwise, a pod without an IP address may be an existing member that is being rescheduled.
         """
         return self._template(hostname).uses_ip
 
-    def _template(self, hostname: Optional[str]) -> HostTemplate:
+    def _template(self, hostname: str | None) -> HostTemplate:
         return parse_host_form(self.host_form)[0 if hostname else -1]
 
-    def name(
-        self, ip: str, namespace: str, hostname: Optional[str], service: Optional[str], pod: Optional[str] = None
-    ) -> str:
+    def name(self, ip: str, namespace: str, hostname: str | None, service: str | None, pod: str | None = None) -> str:
         """Build the node name for a pod or endpoint.
 
         :param ip: the address in canonical form; may be empty unless :meth:`needs_pod_ip` is true.
@@ -313,7 +310,7 @@ def _add_address(
     ip: Any,
     attributes: dict[str, Any],
     target: Mapping[str, Any],
-    port: Optional[int],
+    port: int | None,
 ) -> None:
     """Add an endpoint for this IP address to the parsed page, or record a problem if the address is invalid."""
     address = None if is_too_long(ip) else canonical_ip(ip)
@@ -330,7 +327,7 @@ def _add_endpoint(
     address: str,
     attributes: dict[str, Any],
     target: Mapping[str, Any],
-    port: Optional[int],
+    port: int | None,
 ) -> None:
     """Build the node name of an endpoint, and add the endpoint to the parsed page.
 

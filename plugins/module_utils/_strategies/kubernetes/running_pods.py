@@ -6,10 +6,9 @@
 Unlike a discovery, this keeps the pods that share a node name, as two pods with ``hostNetwork`` on one machine do.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from ..._kubernetes.auth import build_api_connection
 from ..._kubernetes.list_requests import ALL_NAMESPACES, list_all_pages
@@ -78,7 +77,7 @@ def _describe(pod: Mapping[str, Any], config: Mapping[str, Any]) -> dict[str, An
     }
 
 
-def _choose_container(pod: Mapping[str, Any], config: Mapping[str, Any]) -> Optional[str]:
+def _choose_container(pod: Mapping[str, Any], config: Mapping[str, Any]) -> str | None:
     """Return the application's container, or None. kubectl would take the first, which is often an injected sidecar."""
     names, metadata = [one["name"] for one in pod["spec"]["containers"]], pod["metadata"]
     hints = (

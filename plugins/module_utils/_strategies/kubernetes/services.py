@@ -6,11 +6,10 @@
 All need RBAC permission to list Services. The last two are skipped without it.
 """
 
-from __future__ import annotations
-
 import contextlib
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence, TypeVar
+from typing import Any, NamedTuple
 
 from ..._kubernetes.auth import ApiConnection
 from ..._kubernetes.list_requests import ApiError, ListRequest, list_all_pages
@@ -23,8 +22,6 @@ _FORBIDDEN = 403
 _MAX_SUGGESTIONS = 3
 _NO_SELECTORS: Mapping[str, Any] = {"selector": None, "field_selector": None}
 _FAMILIES = ("IPv4", "IPv6")
-
-T = TypeVar("T")
 
 
 class Service(NamedTuple):
@@ -46,7 +43,7 @@ class ApiReader(NamedTuple):
     connection: ApiConnection
     config: Mapping[str, Any]
 
-    def list_services(self, namespace: str, name: Optional[str] = None, pages: Optional[int] = None) -> list[Service]:
+    def list_services(self, namespace: str, name: str | None = None, pages: int | None = None) -> list[Service]:
         """List the Services in a namespace, or only the Service with this name.
 
         :raises DiscoveryError: the request failed, or a Service is malformed.
@@ -54,8 +51,8 @@ class ApiReader(NamedTuple):
         field = f"metadata.name={name}" if name else None
         return self._list_objects("services", namespace, None, field, lambda items: map(_parse_service, items), pages)
 
-    def list_pods(
-        self, namespace: str, labels: str, take: Callable[[list[Any]], Iterable[T]], pages: Optional[int] = None
+    def list_pods[T](
+        self, namespace: str, labels: str, take: Callable[[list[Any]], Iterable[T]], pages: int | None = None
     ) -> list[T]:
         """List the pods that match a label selector.
 
@@ -64,14 +61,14 @@ class ApiReader(NamedTuple):
         """
         return self._list_objects("pods", namespace, labels, None, take, pages)
 
-    def _list_objects(
+    def _list_objects[T](
         self,
         what: str,
         namespace: str,
-        labels: Optional[str],
-        fields: Optional[str],
+        labels: str | None,
+        fields: str | None,
         take: Callable[[list[Any]], Iterable[T]],
-        pages: Optional[int],
+        pages: int | None,
     ) -> list[T]:
         listing = ListRequest(what, namespace, labels, fields, self.config["page_size"], self.config["timeout"])
         kept = list_all_pages(self.connection, _NO_SELECTORS, listing, lambda items: list(take(items)), pages)

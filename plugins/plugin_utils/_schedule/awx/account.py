@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Kubernetes service account with which AWX's jobs reach their state, and the credential that holds its token."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from base64 import b64decode
@@ -18,7 +16,7 @@ from .client import PAGE_SIZE, AwxObject
 from .options import AwxOptions
 from .session import Result, Session, parse_variables
 
-KubernetesObject = Mapping[str, Any]
+type KubernetesObject = Mapping[str, Any]
 
 CREDENTIAL_TYPE = "OpenShift or Kubernetes API Bearer Token"
 _OWNER = "selfheal.cluster/awx"

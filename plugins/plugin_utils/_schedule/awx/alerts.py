@@ -7,8 +7,6 @@ The jobs cannot determine that themselves: their state may be what fails, and a 
 therefore reads AWX's job history, and passes what it has reported to the next alert job in an artifact.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tells the notification templates that the role attached from those that a user did, and reports what it detaches."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from .client import PAGE_SIZE, AwxObject

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads from the API of AWX. The modules of ``awx.awx`` make the changes."""
 
-from __future__ import annotations
-
 import json
 import re
 import ssl
@@ -20,7 +18,7 @@ from ansible.module_utils.urls import Request, make_context
 
 from ..._inventory.source_options import PluginError
 
-AwxObject = dict[str, Any]
+type AwxObject = dict[str, Any]
 
 DEFAULT_ROOT = "/api/"
 PAGE_SIZE = 200
@@ -103,7 +101,7 @@ class AwxClient:
     @cached_property
     def _tls(self) -> ssl.SSLContext:
         """The TLS settings of all requests. Loading the CA certificates takes longer than a request."""
-        return cast("ssl.SSLContext", make_context(validate_certs=self._login.validate_certs))
+        return cast(ssl.SSLContext, make_context(validate_certs=self._login.validate_certs))
 
     def _address(self, path: str, query: dict[str, object]) -> str:
         return f"{self.url}{path}/" + (f"?{urlencode(query, quote_via=quote, safe=',')}" if query else "")

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the cause of a failed job or update in AWX."""
 
-from __future__ import annotations
-
 import re
 
 from .client import AwxClient, RequestError

@@ -6,8 +6,6 @@
 A module is much slower than a query, so one that would change nothing is skipped where that is easy to determine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ..._inventory.source_options import PluginError

@@ -7,8 +7,6 @@ A notification shows a job's artifacts only with a custom message, which would a
 preview of removals and the alerts therefore each get a copy of each template.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options of the role ``schedule`` for AWX, the names that follow from them, and their validation."""
 
-from __future__ import annotations
-
 import hashlib
 import posixpath
 import re

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the playbooks that the user's checkout of the project lacks. AWX runs only playbooks that are in a project."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines what the role may remove from AWX, and what is in the way."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from ..._inventory.source_options import PluginError

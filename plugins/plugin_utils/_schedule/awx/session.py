@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What each step of the role works with: the options, AWX, and the schedule's objects."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -16,7 +14,7 @@ from ..._inventory.source_options import PluginError
 from .client import PAGE_SIZE, AwxClient, AwxObject
 from .options import AwxOptions
 
-Result = dict[str, Any]
+type Result = dict[str, Any]
 """What a step returns to the role's tasks."""
 
 OPERATION_KINDS = {

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A callback that prints a line after every message, to simulate interleaved output from another host."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ansible.plugins.callback import CallbackBase

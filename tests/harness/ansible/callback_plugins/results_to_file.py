@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A callback that writes each task's result as a line of JSON, so that tests need not parse the output."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

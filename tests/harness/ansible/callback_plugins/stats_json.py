@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A stdout callback that prints only JSON. It stands in for ``ansible.posix.json``, which is not packaged alone."""
 
-from __future__ import annotations
-
 import json
 import sys
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Makes the playbook ``converge`` write its rounds to the journal of a soak. Ansible's workers inherit that."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

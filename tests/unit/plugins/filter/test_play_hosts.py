@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the error that a playbook gives when it has no topologies to work on."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the filter that reads a plain-text secret from an inventory file."""
 
-from __future__ import annotations
-
 from ansible_collections.selfheal.cluster.plugins.filter.value_in_text import value_in_text
 
 _TEXT = """

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The modules' shared entry point, run on a real AnsibleModule."""
 
-from __future__ import annotations
-
 import json
 import signal
 import sys
@@ -25,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._module import Co
 SECRET = "a-secret-nobody-may-see"
 SPEC = {"topology": {"type": "str", "default": "default"}, "secret": {"type": "str", "no_log": True}}
 
-Work = Callable[[CommandRequest], ModuleResult]
+type Work = Callable[[CommandRequest], ModuleResult]
 
 
 def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> tuple[dict[str, Any], str]:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for argument handling and secret masking when a module's command runs inside Ansible's process."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the child process that sends results to its parent."""
 
-from __future__ import annotations
-
 import os
 import signal
 

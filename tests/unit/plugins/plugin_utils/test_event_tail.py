@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for following an events file and formatting its events for the terminal."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

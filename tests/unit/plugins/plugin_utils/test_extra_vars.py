@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the refusal of words in ``--extra-vars`` that Ansible drops."""
 
-from __future__ import annotations
-
 import pytest
 from ansible import context
 from ansible.parsing.splitter import parse_kv

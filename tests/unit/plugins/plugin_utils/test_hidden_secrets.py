@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for reading the plain-text secrets of a cluster file without their templates."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The events of hooks get the address and the inventory host of their node."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests the warnings about variables that the role ``schedule`` does not use."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for which signals stop the runs and which reach Ansible's own handler."""
 
-from __future__ import annotations
-
 import atexit
 import os
 import signal

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the validation of a topology's literal options when its inventory file is read."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

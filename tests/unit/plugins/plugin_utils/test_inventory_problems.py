@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the file name and line number in inventory errors."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

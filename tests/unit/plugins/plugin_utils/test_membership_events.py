@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the events that the event source derives from successive discoveries."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node

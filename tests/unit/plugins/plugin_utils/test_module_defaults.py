@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the list of the action group's options is complete."""
 
-from __future__ import annotations
-
 from importlib import import_module
 
 import yaml

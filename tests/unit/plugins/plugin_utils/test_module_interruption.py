@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A test for Ctrl-C that arrives while Ansible is still preparing a module."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

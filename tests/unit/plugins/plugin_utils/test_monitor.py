@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the health files, the Events and the metrics server of a loop in a pod."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for restarting a watch. They use a fake watch, because a real one cannot be ended on demand."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any
@@ -21,7 +19,7 @@ SOURCE = parse_source({"topology": "chat", "strategy": "static", "config": {"nod
 _TIMEOUT = 30
 LONG_INTERVAL = 3600
 
-Begin = Callable[[int, Callable[[], None]], Awaitable[None]]
+type Begin = Callable[[int, Callable[[], None]], Awaitable[None]]
 
 
 def _messages_until(monkeypatch: pytest.MonkeyPatch, times: int, begin: Begin) -> list[str]:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The order of the members in the playbook ``rolling``, their inventory hosts, and its report."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tasks whose restart comes after they have returned, and the harmless tasks that look the same."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which task files of the playbook ``rolling`` begin on the member's host, and which would act on the controller."""
 
-from __future__ import annotations
-
 import json
 from functools import reduce
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the runner's threads and interruption, with fake commands in place of clusters."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

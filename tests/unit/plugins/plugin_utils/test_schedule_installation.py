@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests what stops the installation of a schedule: the user's own files, and the outcome of the trial."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import sys

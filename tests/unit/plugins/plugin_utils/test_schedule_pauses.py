@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The installation of a schedule neither hides a pause nor lets a later one go unseen."""
 
-from __future__ import annotations
-
 import json
 from contextlib import nullcontext
 

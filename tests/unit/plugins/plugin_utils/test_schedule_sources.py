@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests which files of a project the role ``schedule`` installs, and where Kubernetes keeps them."""
 
-from __future__ import annotations
-
 import base64
 import json
 from contextlib import nullcontext

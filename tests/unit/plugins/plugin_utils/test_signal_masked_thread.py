@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A test for the thread class that leaves all signals to the main thread."""
 
-from __future__ import annotations
-
 import signal
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.interruption import SignalMaskedThread

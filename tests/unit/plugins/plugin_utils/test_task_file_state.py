@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for runs with task files that share only a state directory."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the steps of a run with task files, against a simulated cluster."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -18,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._task_files.optio
 
 from tests.harness.messages import mentions
 
-Views = dict[str, set[str]]
+type Views = dict[str, set[str]]
 
 
 class Cluster:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the detection of misspelt topology and role variables."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

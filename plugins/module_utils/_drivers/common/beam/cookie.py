@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the Erlang cookie from the driver's options or from the default cookie files."""
 
-from __future__ import annotations
-
 import os
-from typing import Any, Mapping, Optional
+from collections.abc import Mapping
+from typing import Any
 
 from ...._io.text import decode_file
 from ...._model.errors import OptionError
@@ -50,7 +49,7 @@ def _default_cookie_files() -> list[str]:
     return [os.path.join(home, ".erlang.cookie"), os.path.join(config, "erlang", ".erlang.cookie")]
 
 
-def _read_cookie_file(path: str) -> Optional[str]:
+def _read_cookie_file(path: str) -> str | None:
     option = "driver_config.cookie_file"
     try:
         with open(path, "rb") as file:

@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class of all drivers whose members are Erlang nodes."""
 
-from __future__ import annotations
-
-from typing import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from ...._model.harm import BrokenPath
 from ...._model.nodes import Node

@@ -7,15 +7,14 @@ Erlang calls a syntax tree a "form". The trees follow "The Abstract Format" in t
 number set to 0.
 """
 
-from __future__ import annotations
-
-from typing import Any, Mapping, Tuple, Union
+from collections.abc import Mapping
+from typing import Any
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.encoder import EncodedTerm
 from ...._erldist.terms import Atom
 
-Form = Tuple[Any, ...]
+type Form = tuple[Any, ...]
 
 EMPTY: Form = (Atom("nil"), 0)
 
@@ -91,7 +90,7 @@ def list_comprehension(pattern: Form, source: Form, value: Form) -> Form:
     return (Atom("lc"), 0, value, [(Atom("generate"), 0, pattern, source)])
 
 
-def eval_call(expression: Union[Form, EncodedTerm], bindings: Mapping[str, Any]) -> RemoteCall:
+def eval_call(expression: Form | EncodedTerm, bindings: Mapping[str, Any]) -> RemoteCall:
     """Build the remote call that evaluates an Erlang syntax tree (a form) on a member.
 
     :param bindings: the values of the form's variables, by name.

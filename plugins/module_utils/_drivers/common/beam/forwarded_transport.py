@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The transport that reaches Erlang nodes through Kubernetes port-forwards."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, Optional, Sequence
+from typing import Any
 
 from ...._erldist.connection import NodeConnection
 from ...._erldist.errors import EpmdUnreachable, NodeUnreachable
@@ -35,14 +34,14 @@ class PortForwardTransport(Transport):
     def __init__(self, source: Source) -> None:
         require_websockets()
         self._config = source.config
-        self._server: Optional[asyncio.Task[ApiServer]] = None
+        self._server: asyncio.Task[ApiServer] | None = None
         self._forwards: set[PortForward] = set()
 
     async def look_up_ports(self, nodes: Sequence[Node], epmd_port: int) -> None:
         """Do nothing. Port lookups cannot be combined, because each pod has its own epmd (Erlang port mapper)."""
 
     async def open(
-        self, node: Node, *, timeout: float, cookie: str, port: Optional[int], **options: Any
+        self, node: Node, *, timeout: float, cookie: str, port: int | None, **options: Any
     ) -> NodeConnection:
         deadline = asyncio.get_running_loop().time() + timeout
         opened: list[PortForward] = []
@@ -127,7 +126,7 @@ class PortForwardTransport(Transport):
         search = to_thread(lambda: find_pod_by_ip(server.connection, ip, namespaces, remaining))
         try:
             pod = await asyncio.wait_for(search, remaining)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             raise PortForwardError("discovery does not list the node, and the search for its pod timed out") from None
         except (DiscoveryError, OptionError) as error:
             raise PortForwardError(

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the peer lists of Erlang nodes and makes remote calls on them, over connections that stay open."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, Optional, Sequence, TypeVar, Union
+from collections.abc import Callable, Mapping, Sequence, Set
+from typing import Any, NamedTuple
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
@@ -21,8 +20,6 @@ from ...base import NOT_QUERIED, max_undesired_members_to_query
 from ..polling import poll_until_stable
 from .opener import ConnectionOpener, connection_phases
 from .query import PeerListQuery
-
-T = TypeVar("T")
 
 _SLOT_TIMEOUT = 0.25
 """Seconds after which a connection attempt stops counting towards ``parallel``, so dead hosts do not block others."""
@@ -54,8 +51,8 @@ class BeamMembers:
         self._query_for = query_for
         self._query = query_for(frozenset())
         self._desired: dict[str, Node] = {}
-        self._common_port: Optional[int] = None
-        self._slots: Optional[asyncio.Semaphore] = None
+        self._common_port: int | None = None
+        self._slots: asyncio.Semaphore | None = None
         self._connections: dict[str, NodeConnection] = {}
         self._unreachable: dict[str, Unreachable] = {}
 
@@ -117,7 +114,7 @@ class BeamMembers:
         """Discard the transport's cached data, such as Kubernetes credentials, which may have expired."""
         self._opener.transport.clear_cache()
 
-    def close_connections_except(self, names: AbstractSet[str]) -> None:
+    def close_connections_except(self, names: Set[str]) -> None:
         """Close the connections to all nodes that are not in ``names``."""
         for name in self._connections.keys() - names:
             self._connections.pop(name).close()
@@ -173,7 +170,7 @@ class BeamMembers:
                 creation = f"{creation}.{offset}"
             script = await self.call_member(name, RemoteCall("init", "script_id", []))
             release = " ".join("".join(map(chr, part)) for part in script)
-        except (UnreachableError, BadRpc, TypeError, ValueError, OverflowError):
+        except UnreachableError, BadRpc, TypeError, ValueError, OverflowError:
             return ServerProcess()
         return ServerProcess(str(creation), release)
 
@@ -187,7 +184,7 @@ class BeamMembers:
         if name in self._connections:
             self._connections.pop(name).close()
 
-    def why_unreachable(self, name: str) -> Optional[Unreachable]:
+    def why_unreachable(self, name: str) -> Unreachable | None:
         """Return why the last query of a node failed, or None if it succeeded or was never made."""
         return self._unreachable.get(name)
 
@@ -197,14 +194,14 @@ class BeamMembers:
         self._connections.clear()
         await self._opener.transport.close()
 
-    def _build_observation(self, views: Mapping[str, View], relevant: AbstractSet[str]) -> Observation:
+    def _build_observation(self, views: Mapping[str, View], relevant: Set[str]) -> Observation:
         return Observation(
             views,
             {name: why for name, why in self._unreachable.items() if name in relevant},
             incarnations={name: str(one.creation) for name, one in self._connections.items() if name in views},
         )
 
-    async def _read_peer_list_or_mark_unreachable(self, node: Node) -> Optional[View]:
+    async def _read_peer_list_or_mark_unreachable(self, node: Node) -> View | None:
         try:
             return await self.read_peer_list_closing_on_error(node)
         except UnreachableError as error:
@@ -262,7 +259,7 @@ class RemovalResult(NamedTuple):
     listed: frozenset[str]
     answered: bool
 
-    def why_removal_failed(self, why: T) -> Union[T, str]:
+    def why_removal_failed[T](self, why: T) -> T | str:
         return why if self.answered else "no remaining member responds, so it is unknown whether the node was removed"
 
 

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The transport that reaches Erlang nodes directly."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Any, Optional, Sequence
+from collections.abc import Sequence
+from typing import Any
 
 from ...._erldist import epmd
 from ...._erldist.connection import NodeConnection
@@ -37,13 +36,13 @@ class Transport:
         ports_per_host = await asyncio.gather(*(_query_epmd_ports(host, epmd_port) for host in shared))
         self._ports = {
             node.name: ports[_short_name(node)]
-            for host, ports in zip(shared, ports_per_host)
+            for host, ports in zip(shared, ports_per_host, strict=True)
             for node in by_host[host]
             if _short_name(node) in ports
         }
 
     async def open(
-        self, node: Node, *, timeout: float, cookie: str, port: Optional[int], **options: Any
+        self, node: Node, *, timeout: float, cookie: str, port: int | None, **options: Any
     ) -> NodeConnection:
         """Connect to a node.
 

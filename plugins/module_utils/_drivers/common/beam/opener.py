@@ -3,13 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Opens connections to Erlang nodes, and defines the advice to show for each connection step that can fail."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
-from typing import Any, Mapping, Optional, Sequence
+from typing import Any
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
@@ -140,7 +139,7 @@ class ConnectionOpener:
                 raise no_epmd from None
 
     async def _open_at_port(
-        self, port: Optional[int], cookie: str, node: Node, calls: Sequence[RemoteCall], is_repeated: bool = False
+        self, port: int | None, cookie: str, node: Node, calls: Sequence[RemoteCall], is_repeated: bool = False
     ) -> NodeConnection:
         try:
             return await self.transport.open(

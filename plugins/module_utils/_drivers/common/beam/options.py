@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options that all drivers for Erlang nodes share."""
 
-from __future__ import annotations
-
-from typing import Any, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ...._model.errors import OptionError
 from ...._model.names import check_node_name

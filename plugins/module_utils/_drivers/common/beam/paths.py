@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the Erlang nodes that cannot reach each other: before a connect, and to explain a step that failed."""
 
-from __future__ import annotations
-
-from typing import Collection, Iterable, Mapping, Optional, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from ...._model.findings import Code, Finding
 from ...._model.harm import BrokenPath
@@ -31,7 +29,7 @@ _REMEDIES = {
 
 
 async def find_broken_paths(
-    members: BeamMembers, pairs: Iterable[Pair], running: Collection[str] = (), working: Optional[set[Pair]] = None
+    members: BeamMembers, pairs: Iterable[Pair], running: Collection[str] = (), working: set[Pair] | None = None
 ) -> Sequence[BrokenPath]:
     """Return the pairs of nodes that cannot be linked safely. A test that cannot be made does not count as failed.
 
@@ -56,7 +54,7 @@ async def find_broken_paths(
     return list(filter(None, (_find_broken_path(*pair, found) for pair in sorted(suspects))))
 
 
-async def explain_failed_link(members: BeamMembers, source: str, target: str) -> Optional[Failed]:
+async def explain_failed_link(members: BeamMembers, source: str, target: str) -> Failed | None:
     """Return the first stage at which ``source`` cannot connect to ``target``, or else the reverse direction.
 
     :returns: None if the test finds no fault, or cannot be made.
@@ -75,7 +73,7 @@ def _has_stopped(members: BeamMembers, name: str, responding: Collection[str]) -
     return not members.is_responding(name) and (name in responding or not members.why_unreachable(name))
 
 
-def _find_broken_path(greater: str, lesser: str, found: Mapping[Pair, Attempt]) -> Optional[BrokenPath]:
+def _find_broken_path(greater: str, lesser: str, found: Mapping[Pair, Attempt]) -> BrokenPath | None:
     """Return why the two nodes must not be linked, or None if they may.
 
     In a mesh both nodes connect at once, and a failed attempt counts as a lost link. Only an attempt of the lesser
@@ -93,7 +91,7 @@ def _find_broken_path(greater: str, lesser: str, found: Mapping[Pair, Attempt]) 
     return BrokenPath(greater, lesser, failure.evidence[0], (failure,)) if failure else None
 
 
-def _describe_failure(source: str, target: str, attempt: Attempt, is_up: bool = True) -> Optional[Finding]:
+def _describe_failure(source: str, target: str, attempt: Attempt, is_up: bool = True) -> Finding | None:
     if not attempt.code:
         return None
     cause, remedy = explain_network_failure(attempt.code, is_up)
@@ -102,7 +100,7 @@ def _describe_failure(source: str, target: str, attempt: Attempt, is_up: bool = 
     return Finding(attempt.cause or cause, attempt.code, remedy, (evidence,), (target,), source)
 
 
-def _find_cookie_mismatch(one: str, other: str, found: Mapping[Pair, Attempt]) -> Optional[Finding]:
+def _find_cookie_mismatch(one: str, other: str, found: Mapping[Pair, Attempt]) -> Finding | None:
     """Compare the cookies for each other. Both nodes have accepted the driver's cookie, so their usual ones match."""
     there, back = found.get((one, other)), found.get((other, one))
     if not there or not back or there.has_own_cookie == back.has_own_cookie:

@@ -8,11 +8,10 @@ connect cannot serve as a test, because it would create the link. After a failed
 as a hidden node, to check TLS and the peer's name, and stops before the login. Only ``probe_logins`` goes on.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
-from typing import Any, Awaitable, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence, Tuple
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.errors import BadRpc
@@ -24,7 +23,7 @@ from ...._model.findings import Code
 from .forms import eval_script_call
 from .members import BeamMembers
 
-Pair = Tuple[str, str]
+type Pair = tuple[str, str]
 QUICK_TIMEOUT = 0.5
 """Seconds within which a working path normally passes the test."""
 
@@ -165,7 +164,7 @@ class Attempt(NamedTuple):
     ``cause``, ``remedy``: set if the code alone does not determine them.
     """
 
-    code: Optional[Code] = None
+    code: Code | None = None
     failure: str = ""
     is_timeout: bool = False
     has_own_cookie: bool = False
@@ -200,7 +199,7 @@ async def evaluate_for_pairs(
     bindings: Mapping[str, Any],
     timeout: float,
     pairs: Iterable[Pair],
-    call: Optional[Callable[[str, RemoteCall, float], Awaitable[Any]]] = None,
+    call: Callable[[str, RemoteCall, float], Awaitable[Any]] | None = None,
 ) -> dict[Pair, Any]:
     """Run a script on the first node of each pair. It has ``Milliseconds`` to answer for each of its ``Targets``.
 
@@ -225,12 +224,12 @@ async def evaluate_for_pairs(
 
     return {
         (source, target): answer
-        for source, answers in zip(targets, await asyncio.gather(*map(run_on, targets)))
-        for target, answer in zip(targets[source], answers)
+        for source, answers in zip(targets, await asyncio.gather(*map(run_on, targets)), strict=True)
+        for target, answer in zip(targets[source], answers, strict=False)
     }
 
 
-def _parse_attempt(answer: Any, target: str) -> Optional[Attempt]:
+def _parse_attempt(answer: Any, target: str) -> Attempt | None:
     stage, result = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
     is_timeout, host = result in ("timeout", "etimedout"), target.partition("@")[2]
     if stage == "ok":
@@ -248,7 +247,7 @@ def _parse_attempt(answer: Any, target: str) -> Optional[Attempt]:
     return _parse_handshake_failure(stage, result, host)
 
 
-def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Optional[Attempt]:
+def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Attempt | None:
     if stage == "longnames":
         own, other = ("long", "short") if result == "true" else ("short", "long")
         fact = f"it uses {own} names, and {host} is a {other} name"

@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class of the queries with which a driver reads an Erlang node's list of peers."""
 
-from __future__ import annotations
-
-from typing import Any, Sequence
+from collections.abc import Sequence
+from typing import Any
 
 from ...._erldist.calls import CallResult, RemoteCall
 from ...._erldist.connection import NodeConnection

@@ -8,8 +8,6 @@ partition, and on RabbitMQ 3.10 ``global:disconnect()`` forces the application t
 nor heals a partition, although it is harmless for Mnesia.
 """
 
-from __future__ import annotations
-
 from ...._model.member_table import EmbeddedDatabase
 
 _RESTART = (

@@ -11,7 +11,7 @@ import re
 import ssl
 import sys
 from contextlib import suppress
-from typing import Any, Dict
+from typing import Any
 from urllib.parse import quote
 
 try:
@@ -20,7 +20,7 @@ except ImportError:
     if __name__ == "__main__":  # ansible-test imports this file without any library
         raise
 
-Json = Dict[str, Any]
+Json = dict[str, Any]
 TLS_OPTIONS = ("tls", "ca_cert", "client_cert", "client_key")
 KNOWN = {"options": {"username", "check_hostname", *TLS_OPTIONS}, "secrets": {"password"}}
 WRITES = "writes"

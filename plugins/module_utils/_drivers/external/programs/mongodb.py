@@ -13,7 +13,7 @@ import time
 from contextlib import suppress
 from fnmatch import fnmatchcase
 from itertools import combinations
-from typing import Any, Dict
+from typing import Any
 
 try:
     from pymongo import MongoClient
@@ -22,7 +22,7 @@ except ImportError:
     if __name__ == "__main__":  # ansible-test imports this file without any library
         raise
 
-Json = Dict[str, Any]
+Json = dict[str, Any]
 OPTIONS = {"client", "members", "write_concern"}
 SECRETS = {"key", "password", "tlsCertificateKeyFilePassword"}
 LEARNER_TAG = "selfheal_learner"  # distinguishes a joining member from one that never votes

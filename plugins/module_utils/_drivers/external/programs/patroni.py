@@ -12,11 +12,12 @@ import re
 import shlex
 import ssl
 import sys
+from collections.abc import Iterable
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
-from typing import Any, Dict, Iterable
+from typing import Any
 from urllib.parse import quote, unquote, urlsplit
 
-Json = Dict[str, Any]
+Json = dict[str, Any]
 TLS_OPTIONS = ("tls", "ca_cert", "client_cert", "client_key")
 KNOWN = {"options": {"username", "check_hostname", *TLS_OPTIONS}, "secrets": {"password"}}
 LEADING = ("primary", "master", "standby_leader")

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option declarations of strategies and drivers, and the argument specs built from them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

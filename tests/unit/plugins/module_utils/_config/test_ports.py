@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Ports of nodes: how each source gives them, and how a topology checks them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An option without an effect is refused, and the same option is accepted where it has one."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keeps the drivers from testing the peer ports of made-up members."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import peer_links
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.port_probe import PortProbe

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of how atomic parts of a change defer an interruption, in virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

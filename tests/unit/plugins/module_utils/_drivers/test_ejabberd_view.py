@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of parsing an ejabberd member's replies."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which members are tested with a login before a join, by which nodes, and which failures hold the join."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The comparison of etcd's revisions, with scripted readings."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 

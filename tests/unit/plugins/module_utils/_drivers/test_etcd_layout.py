@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The peer URLs and start options that the etcd driver derives for a new or moved member."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from typing import Any
 

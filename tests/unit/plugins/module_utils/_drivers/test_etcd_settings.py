@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How etcd's settings are parsed and inherited, and the risks that need several releases of etcd."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How nodes are matched with etcd's members, and what the member table reports about them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
@@ -219,7 +217,7 @@ def test_member_is_dead_only_if_a_majority_of_voters_is_disconnected_from_it() -
     snapshot = snapshot_of({str(number): report(number, five) for number in range(1, 4)})
     lost, kept = set("123"), set("1235")
     for connected, state in (([lost, lost, lost], DEAD), ([lost, lost, kept], SILENT), ([lost], SILENT)):
-        found = table(replace(snapshot, connected=dict(zip("123", connected))))
+        found = table(replace(snapshot, connected=dict(zip("123", connected, strict=False))))
         assert found.by_name["etcd-5"].state == state
 
 

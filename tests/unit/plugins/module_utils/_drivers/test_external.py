@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``external`` against a simulated program, for replies and faults that real servers rarely give."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import Member
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external import program, protocol

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the driver ``external`` reports about a cluster that is split or has lost its primary, from scripted replies."""
 
-from __future__ import annotations
-
 import itertools
 import json
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The gate of the driver ``external`` for systems without a majority of equal votes, against scripted replies."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A guess about a link between members is dropped if another link or port disproves it."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import UTC, datetime
 
@@ -47,7 +45,7 @@ CASES = {
 @pytest.mark.parametrize(("probes", "up", "code"), CASES.values(), ids=CASES)
 def test_link_from_a_to_c(probes, up, code, monkeypatch):
     async def probe_port(address, *_rest):
-        return dict(zip(ADDRESSES.values(), probes))[address]
+        return dict(zip(ADDRESSES.values(), probes, strict=True))[address]
 
     monkeypatch.setattr(peer_links, "probe_port", probe_port)
     ports = {name: PeerPort(Endpoint(address, 2380), address) for name, address in ADDRESSES.items()}

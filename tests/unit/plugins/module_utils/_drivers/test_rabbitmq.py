@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests of how the rabbitmq driver interprets the replies of nodes, without real nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Collection

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What RabbitMQ's settings mean for a stop or a removal, in the cases that need many or stopped members."""
 
-from __future__ import annotations
-
 import shlex
 from dataclasses import replace
 from typing import Any

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The guards in the code that sends the rabbitmq driver's scripts, with scripted replies instead of brokers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
@@ -426,7 +424,8 @@ def test_stop_is_a_loss_if_an_old_broker_would_drop_the_messages_for_a_durable_c
     versions: str, row: tuple[Any, ...], cost: str, is_dropped: bool
 ) -> None:
     views = {
-        name: replace(view, version=one) for (name, view), one in zip(clustered(A, B, C).items(), versions.split())
+        name: replace(view, version=one)
+        for (name, view), one in zip(clustered(A, B, C).items(), versions.split(), strict=False)
     }
     risks = read_readiness(views, ([row], [(cost, Atom(A), ORDERS)] if cost else [], [])).risks
     assert [one.member for one in risks if "and drop" in one.cause] == [A] * is_dropped

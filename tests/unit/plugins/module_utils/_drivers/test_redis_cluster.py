@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """From the replies of Redis nodes to a plan, without servers: parsing, the shard map, the rules and the placement."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field, replace
+from itertools import pairwise
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
@@ -210,7 +209,7 @@ def test_primary_is_drained_before_its_replica_leaves():
 
 def test_second_replaced_primary_fails_over_although_the_first_has_just_become_a_replica():
     quarters = ("0-4095", "4096-8191", "8192-12287", "12288-16383")
-    nodes = {number: Fake(slots) for number, slots in zip((5, 2, 3, 4), quarters)}
+    nodes = {number: Fake(slots) for number, slots in zip((5, 2, 3, 4), quarters, strict=True)}
     nodes |= {1: Fake(primary=5), 6: Fake(primary=2)}
     assert planned(nodes, [3, 4, 5, 6]) == [("changing", 1), ("failover", 6), ("changing", 2)]
 
@@ -602,7 +601,7 @@ def test_no_replica_shares_a_host_with_its_primary_if_that_can_be_avoided(hosts)
 @given(st.sets(st.integers(1, 16383), min_size=1, max_size=6))
 def test_drain_moves_each_slot_once_and_fills_the_smallest_primaries(cuts):
     bounds = [0, *sorted(cuts), 16384]
-    slots = {str(n): slot_set([(first, end - 1)]) for n, (first, end) in enumerate(zip(bounds, bounds[1:]))}
+    slots = {str(n): slot_set([(first, end - 1)]) for n, (first, end) in enumerate(pairwise(bounds))}
     targets, receivers = slots.keys() - {"0"}, set()
     for _move in range(2 * len(slots)):
         if slots["0"]:

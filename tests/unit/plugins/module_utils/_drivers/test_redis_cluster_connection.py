@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The connection to a Redis node, against a server on loopback that sends given bytes."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import time

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """When the driver asks a new Redis replica to take over, while gossip is still spreading the replica's role."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from math import inf

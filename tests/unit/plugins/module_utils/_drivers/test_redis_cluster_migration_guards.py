@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The checks that keep a Redis slot migration from losing keys, or from hiding a loss, on simulated primaries."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import key_mover, migration
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import (

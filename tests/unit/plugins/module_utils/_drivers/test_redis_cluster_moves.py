@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The parts of a Redis slot migration that need no server: batches, slots of keys, and the cause of a loss."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 

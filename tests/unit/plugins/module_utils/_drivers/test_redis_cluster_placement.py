@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which shards return to their former primaries after a rolling restart, and which terminating nodes are warned of."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 
@@ -29,7 +27,9 @@ def no_wait_for_replicas(monkeypatch):
 def layout_of(nodes, places="abcdef", kind="host"):
     """Return a layout in which each letter is the place of one node. Nodes 4 to 6 are the replicas of 1 to 3."""
     layout = get_layout(observed(nodes, nodes, {}, {})[3].member_table)
-    members = {name(n): layout.members[name(n)]._replace(**{kind: place}) for n, place in zip(nodes, places)}
+    members = {
+        name(n): layout.members[name(n)]._replace(**{kind: place}) for n, place in zip(nodes, places, strict=False)
+    }
     return replace(layout, members=members)
 
 
@@ -70,7 +70,9 @@ def test_loss_of_a_zone_is_tolerated_again_although_more_hosts_may_fail_than_bef
     nodes = {n: Fake(f"{3000 * n - 3000}-{3000 * n - 1 if n < 5 else 16383}") for n in range(1, 6)}
     nodes |= {n: Fake(primary=(n - 1) % 5 + 1) for n in range(6, 16)}
     layout = layout_of(nodes, "abcdedfghijklmn")
-    zones = {name(n): layout.members[name(n)]._replace(zone=zone) for n, zone in zip(nodes, "xxxyzyyyzxzzzxy")}
+    zones = {
+        name(n): layout.members[name(n)]._replace(zone=zone) for n, zone in zip(nodes, "xxxyzyyyzxzzzxy", strict=False)
+    }
     plan = plan_hand_back(replace(layout, members=zones), [name(n) for n in range(2, 7)])
     assert (plan.move, "share a zone" in plan.problem) == ((name(1), name(6)), True)
 
@@ -120,7 +122,10 @@ def plan_growth(nodes, places, kind="host", zones="", unlisted=()):
     listed = [number for number in nodes if number not in unlisted]
     _topology, driver, desired, observation = observed(nodes, listed, {}, {"replicas": 1, "rebalance": True})
     layout = replace(layout_of(nodes, places, kind), desired=frozenset(map(name, listed)))
-    members = {**layout.members, **{name(n): layout.members[name(n)]._replace(zone=z) for n, z in zip(nodes, zones)}}
+    members = {
+        **layout.members,
+        **{name(n): layout.members[name(n)]._replace(zone=z) for n, z in zip(nodes, zones, strict=False)},
+    }
     table = replace(observation.member_table, driver_data=replace(layout, members=members))
     observation, wanted = replace(observation, member_table=table), layout.desired
     actions = list(driver.rules.plan_additions(Discovery.complete(desired), observation, wanted, wanted))

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A Redis step without proof is refused, and only the refusal's own name in ``policy.accept_loss`` permits it."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Each rule of Redis Cluster at its boundary: the check before a step, creation, roles and removals."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

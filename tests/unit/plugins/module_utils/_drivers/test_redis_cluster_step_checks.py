@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The checks before a Redis step: whether slots may move, a repair may run, a node may join, and a member may stop."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -229,5 +227,7 @@ def test_shard_is_handed_back_only_if_the_cluster_then_survives_more_failures(ch
 
 def placed(layout, hosts):
     """Return the layout with one letter as the host of each member."""
-    members = {one: layout.members[one]._replace(host=host) for one, host in zip(sorted(layout.members), hosts)}
+    members = {
+        one: layout.members[one]._replace(host=host) for one, host in zip(sorted(layout.members), hosts, strict=False)
+    }
     return replace(layout, members=members)

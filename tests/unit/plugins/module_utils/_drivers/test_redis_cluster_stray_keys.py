@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keys in the slots of another primary: the steps and the advice that must not destroy them."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.maintenance import (
     build_maintenance_readiness,

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The advice for a Redis node without its nodes.conf keeps what may be the only copy of a shard."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.lost_configuration import (
     describe_lost_configurations,

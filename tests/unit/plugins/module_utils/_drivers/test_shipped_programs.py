@@ -6,8 +6,6 @@
 ``TEST_RECORD=1 make patroni galera`` records the replies again.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re

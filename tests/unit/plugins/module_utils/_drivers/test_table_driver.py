@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What every table driver gets from its base, on a simulated system and a virtual clock."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """When a table driver trusts an observation, and when it reports a change as done."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests what happens to a command's processes when the process that started it ends."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

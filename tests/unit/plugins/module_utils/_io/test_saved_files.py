@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The cookie file and the hosts file are read with any encoding and line ending that an editor may save."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import load_cookie
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask, secret_variants

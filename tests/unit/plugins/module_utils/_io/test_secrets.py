@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Masking secrets in result data."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.programs import sanitize_program_message
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask

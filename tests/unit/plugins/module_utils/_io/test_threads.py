@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Running blocking functions in daemon threads."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 

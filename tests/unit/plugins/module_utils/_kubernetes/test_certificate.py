@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The subject and the validity of a client certificate, in the advice for a 401."""
 
-from __future__ import annotations
-
 import datetime
 import sys
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Running kubeconfig credential plugins, and reporting their failures without leaking secrets."""
 
-from __future__ import annotations
-
 import base64
 import json
 from contextlib import suppress

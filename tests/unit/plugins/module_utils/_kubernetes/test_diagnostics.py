@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The advice for HTTP errors from the API server. tests/system/kubernetes_credentials checks that it is shown."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

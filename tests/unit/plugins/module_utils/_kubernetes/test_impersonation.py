@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Impersonation headers from a kubeconfig user. The expected headers are the ones that kubectl 1.32 sends."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reading and merging kubeconfig files. The expected behaviour was observed with kubectl 1.32."""
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decoding watch streams, the backoff between watch attempts, and the reporting of watch errors."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

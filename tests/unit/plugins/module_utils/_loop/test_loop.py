@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The loop, on a simulated mesh that can misbehave on demand."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

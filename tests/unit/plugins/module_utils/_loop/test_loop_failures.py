@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How a loop reacts to harm, errors, interruptions and changed secrets, and when it retries."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import AsyncMock
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A loop makes a round for a failed path only when that path begins to work."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The fixtures of the maintenance tests."""
 
-from __future__ import annotations
-
 import pytest
 
 from .scenes import TimedScene

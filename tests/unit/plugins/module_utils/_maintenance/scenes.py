@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Simulated clusters whose state a test can change while a maintenance call waits."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

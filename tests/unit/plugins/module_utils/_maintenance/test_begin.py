@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The checks before a member may stop, and what a call leaves behind if the member may not."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The checks before a maintenance ends, which lets the next member stop."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from unittest.mock import AsyncMock

@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Beginning and ending a maintenance on a simulated cluster, in virtual time, and its effect on converge."""
 
-from __future__ import annotations
-
 import asyncio
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Sequence, Set
 from dataclasses import replace
 from pathlib import Path
-from typing import AbstractSet, Any
+from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, OutcomeCallback
@@ -88,7 +86,7 @@ class Brokers(Driver):
         active = observation.views.keys() - (set() if self.problem else self.drained)
         return ReplicationState(active=frozenset(active), drained=frozenset(self.drained - self.down))
 
-    async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
+    async def hand_over(self, member: str, stopping: Set[str]) -> None:
         await asyncio.sleep(2)
         self.drained.add(member)
         if self.problem:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which members a maintenance call is about. A wrong choice lets a member stop without its checks."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node

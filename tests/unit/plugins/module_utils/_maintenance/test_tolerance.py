@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The comparison of the tolerated failures at the end of a rolling restart, in virtual time."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An IP address has one canonical text, regardless of its spelling and the Python version."""
 
-from __future__ import annotations
-
 import ipaddress
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A discovery that is derived from another never has a better status."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.host_templates import ADDRESS_FIELDS
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node

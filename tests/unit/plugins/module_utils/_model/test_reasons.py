@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reasons and verdicts print as their values, and leave the core as plain strings."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -34,8 +32,8 @@ PLAIN = {str, int, float, bool, type(None)}
 
 def test_reason_and_verdict_enums_print_as_their_values() -> None:
     for member in (*Reason, *Verdict):
-        printed = [str(member), f"{member}", f"{member:<1}"]
-        assert printed == [member.name.lower()] * 3 == [member.value] * 3
+        printed = [str(member), f"{member}"]
+        assert printed == [member.name.lower()] * 2 == [member.value] * 2
         assert types_in(printed) == {str}
 
 

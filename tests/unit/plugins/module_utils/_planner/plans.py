@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builders and constants that the planner's tests share."""
 
-from __future__ import annotations
-
 import dataclasses
 from typing import Any
 

@@ -8,8 +8,6 @@ After an intended change, run ``python -m tests.unit.plugins.module_utils._plann
 The situations are stored in the file, so changing the generator does not change them. Nodes are stored as numbers.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 import random
@@ -41,7 +39,7 @@ _RULES: dict[str, Rules] = {
     "joins alone": SingleNodeJoinRules(reversible=False, leaves_itself=True, spreads=True),
 }
 
-Situation = dict[str, Any]
+type Situation = dict[str, Any]
 
 
 def situations() -> Iterator[Situation]:

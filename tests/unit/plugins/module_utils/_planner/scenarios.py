@@ -8,8 +8,6 @@ node list. Most of them need a change. ``arbitrary_scenarios`` have any views, b
 default both use the rules of real drivers.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """When a member has been absent long enough to be pruned, and which sources cannot prove an absence."""
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import re

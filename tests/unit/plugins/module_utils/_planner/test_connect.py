@@ -1,8 +1,6 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-from __future__ import annotations
-
 import dataclasses
 from collections import Counter
 
@@ -187,7 +185,7 @@ def test_planning_a_thousand_nodes_is_fast(rules, islands, connects) -> None:
     ],
 )
 def test_plan_that_leaves_out_every_listed_node_has_a_blocker(states, include_not_ready, blocker) -> None:
-    discovery = Discovery.complete([Node(node, state=state) for node, state in zip("ab", states)])
+    discovery = Discovery.complete([Node(node, state=state) for node, state in zip("ab", states, strict=True)])
     found = plan(discovery, lettered("ab"), dataclasses.replace(AT_ONCE, include_not_ready=include_not_ready), PAIRWISE)
     assert "".join(text.partition(",")[0] for text in found.blockers) == blocker
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A pause, a pending change and repeated connects, as inputs of the planner."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which losses count as harm, and when a step is certainly their cause. _reconcile/test_harm.py has whole runs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plans for systems in which joining deletes what the joining node held."""
 
-from __future__ import annotations
-
 import dataclasses
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plans for a simulated voting cluster: they never cost the quorum, and they never deadlock."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal

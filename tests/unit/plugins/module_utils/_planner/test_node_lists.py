@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """When a copy of the project is behind, and which node lists are kept. test_project_copies.py has whole runs."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.revision import Commit, Revision
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.list_order import GivenList, find_missed_changes

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Link drivers on nodes that keep their own member table, where links do not determine membership."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

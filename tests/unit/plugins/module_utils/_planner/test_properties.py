@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Properties that hold for every discovery, observation and policy."""
 
-from __future__ import annotations
-
 import dataclasses
 import random
 from itertools import permutations
@@ -28,14 +26,14 @@ def test_generated_test_scenarios_often_produce_non_empty_plans(rules) -> None:
     """Without this, the properties below could hold just because the plans are empty."""
     found = []
 
-    @settings(max_examples=100, derandomize=True, phases=[Phase.generate], database=None)
+    @settings(max_examples=300, derandomize=True, phases=[Phase.generate], database=None)
     @given(scenarios(st.just(rules)))
     def check(scenario) -> None:
         found.append(scenario.plan())
 
     check()
-    assert sum(bool(each.prunes) for each in found) >= 10
-    assert sum(bool(each.connects) for each in found) >= 10
+    assert sum(bool(each.prunes) for each in found) >= 15
+    assert sum(bool(each.connects) for each in found) >= 15
     assert any(each.prunes and each.connects for each in found)
     assert {"prune", "connect"} <= {action.refused for each in found for action in each.refusals}
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The planner still produces the recorded plans."""
 
-from __future__ import annotations
-
 import json
 
 from . import recorded

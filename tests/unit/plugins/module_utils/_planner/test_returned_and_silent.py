@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plans for a mesh with a node that came back after a prune, a silent member, or links that still synchronise."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which islands stay apart because of a hold or a broken path."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

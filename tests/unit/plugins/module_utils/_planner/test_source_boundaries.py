@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The limits and warnings of one source must not be applied to another."""
 
-from __future__ import annotations
-
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     NOT_READY,
     Discovery,

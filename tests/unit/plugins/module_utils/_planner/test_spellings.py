@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """No spelling of a name, in the source or in ``protect``, causes a member to be pruned."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

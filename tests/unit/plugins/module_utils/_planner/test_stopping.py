@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules that decide whether a member may stop, and whether it is back."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from dataclasses import replace
@@ -37,7 +35,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.stopping i
 
 def table(*states: str, learners: str = "", refusing: str = "", **options: Any) -> Observation:
     """Build a table of the members a, b, c and so on. Its first running member leads, unless ``leader`` is given."""
-    entries = tuple(MemberEntry(name, name, state, voter=name not in learners) for name, state in zip("abcde", states))
+    entries = tuple(
+        MemberEntry(name, name, state, voter=name not in learners) for name, state in zip("abcde", states, strict=False)
+    )
     names = frozenset(entry.name for entry in entries)
     lists = {one.name: names - {one.name} for one in entries if one.state == RUNS}
     unreachable = {name: Unreachable("no reply", refused=name in refusing) for name in names - lists.keys()}
@@ -84,7 +84,7 @@ def test_risk_of_a_start_holds_only_that_member(accepted, expected):
 def test_voter_may_stop_only_if_the_other_running_voters_are_a_majority(size: int) -> None:
     for states in product((RUNS, SILENT, DEAD), repeat=size):
         decider = rules(table(*states))
-        for name, state in zip("abcde", states):
+        for name, state in zip("abcde", states, strict=False):
             others = states.count(RUNS) - (state == RUNS)
             is_safe = 2 * others > size or (state == DEAD and RUNS in states)
             assert (not decider.may_stop(name).obstacles) == is_safe, (states, name)
@@ -437,7 +437,9 @@ def test_tolerance_of_replica_groups_is_checked_only_for_shards() -> None:
 
 def weighted(*weights: int) -> Observation:
     equal = table(*[RUNS] * len(weights))
-    entries = tuple(entry._replace(weight=weight) for entry, weight in zip(equal.member_table.entries, weights))
+    entries = tuple(
+        entry._replace(weight=weight) for entry, weight in zip(equal.member_table.entries, weights, strict=False)
+    )
     return replace(equal, member_table=replace(equal.member_table, entries=entries))
 
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A member is not pruned while an unreachable listed node may be that member under another address."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Vendor names and advice belong to the drivers."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

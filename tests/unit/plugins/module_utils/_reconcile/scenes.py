@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs of the reconciler in virtual time, on simulated clusters that a test can change during a run."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

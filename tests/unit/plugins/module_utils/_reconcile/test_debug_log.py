@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The debug log that a module returns with -vvv."""
 
-from __future__ import annotations
-
 import logging
 import re
 import threading

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Harm is noticed and held for every kind of driver, and losses with another cause are not."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

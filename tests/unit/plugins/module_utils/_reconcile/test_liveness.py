@@ -6,8 +6,6 @@
 Set LIVENESS_SEEDS to try more seeds.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One refusal has all obstacles, and one run with its variables overrides them."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Loops over DNS in virtual time: removed records cause prunes, but caches and restarts do not."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A round repeats its discovery before it removes a member."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

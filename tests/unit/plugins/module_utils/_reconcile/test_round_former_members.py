@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """When a round looks for former members that still run, and when it links them for a handover."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import AsyncMock
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which steps a round watches for harm, for how long, and when it disconnects a node to undo one."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A link that has only to synchronise gets more time before a node must rejoin, and delays no join."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options and the context of a run's entry points."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 from unittest.mock import Mock

@@ -6,8 +6,6 @@
 Between runs, nodes start and die, the network splits and heals, and the source changes, fails and recovers.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology

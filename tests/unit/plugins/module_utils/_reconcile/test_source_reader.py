@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reading several sources while one of them fails."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

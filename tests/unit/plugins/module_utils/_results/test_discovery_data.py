@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The result of nodes_info converts back into the same discovery."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

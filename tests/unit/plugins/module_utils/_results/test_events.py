@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The events of a run: each appears once, and changes that were undone have none."""
 
-from __future__ import annotations
-
 import dataclasses
 
 import pytest

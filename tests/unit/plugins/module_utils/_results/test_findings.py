@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Findings are grouped by their fields, returned as data, and printed once."""
 
-from __future__ import annotations
-
 import errno
 import socket
 from itertools import combinations

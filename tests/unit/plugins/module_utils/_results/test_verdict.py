@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The verdict is the first that applies, and a cluster that is partly unknown is never whole."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A slow run reports what it is waiting for."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

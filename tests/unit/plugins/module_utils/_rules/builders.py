@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builders of member tables and meshes, and short forms of the rules' decisions. Nodes have one-letter names."""
 
-from __future__ import annotations
-
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,

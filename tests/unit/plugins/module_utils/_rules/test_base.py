@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What all rules share: the choice of rules, the order of steps, the calls of a prune, and predicted links."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -92,7 +90,7 @@ def test_prune_is_called_on_the_members_that_list_the_node_and_stay(facts, obser
 
 def test_removals_run_before_connects_and_in_a_table_one_at_a_time():
     connect, _keep, first, second = actions = [
-        Action(kind, node, Reason.MISSING) for kind, node in zip((CONNECT, KEEP, PRUNE, PRUNE), "abcd")
+        Action(kind, node, Reason.MISSING) for kind, node in zip((CONNECT, KEEP, PRUNE, PRUNE), "abcd", strict=True)
     ]
     assert RULES.group_into_stages(actions) == ((first, second), (connect,))
     assert VOTING.group_into_stages(actions) == ((first,), (second,), (connect,))

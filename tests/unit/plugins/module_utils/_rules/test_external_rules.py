@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Each rule of the driver ``external`` at its boundary, on member tables that are built directly."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The boundaries of the rules for meshes, and for systems in which a node joins alone."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Each rule of RabbitMQ for a join, for new replicas and for a removal."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

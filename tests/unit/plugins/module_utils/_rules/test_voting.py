@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Each rule of a voting cluster at its boundary, and etcd's repair of a peer URL."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The state that runs share: absences, recent prunes, history and claims."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests ``node_basename`` patterns with recorded epmd answers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

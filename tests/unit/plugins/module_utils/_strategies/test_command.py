@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests the strategy ``command`` with small shell scripts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option ``node_host`` of the DNS strategies: its names, its validation, and the advice for a real name."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

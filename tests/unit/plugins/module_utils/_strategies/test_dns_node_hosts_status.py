@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option ``node_host`` must not make a member look unlisted."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.host_templates import ADDRESS_FIELDS
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import PARTIAL, Discovery, Node

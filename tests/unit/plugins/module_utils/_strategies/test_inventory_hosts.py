@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests how the strategy ``inventory`` turns hosts into nodes. tests/system runs ``ansible-inventory`` itself."""
 
-from __future__ import annotations
-
 import socket
 from typing import Any
 

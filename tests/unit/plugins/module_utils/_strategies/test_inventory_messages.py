@@ -6,8 +6,6 @@
 The messages have the forms that ansible-core 2.19 and 2.22 print.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The mistakes in a hosts file that Ansible misreads are reported with their line, and correct files are not."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.inventory.slips import find_slips
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Merging Kubernetes endpoints: several objects that list one pod, and several pods that share one node name."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parsing Kubernetes payloads, including unusual ones, into nodes. tests/system covers a real API server."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The option ``node_host``: the names that it gives, its validation, and the advice for a node with another name."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Interpreting DNS responses as records, an alias, a valid empty answer, or a failure."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 
@@ -140,7 +138,10 @@ def test_discovery_has_the_lowest_ttl_of_its_answers() -> None:
     given = [response("app.example.test A 10.0.0.1"), response(flags=dns.flags.AA)]
     answers = [records(one) for one in given]
     assert answers[0].ttl == 30
-    assert QueryResult(dict(zip(("A", "AAAA"), answers)), ()).build_discovery([Node("app@10.0.0.1")]).ttl == 30
+    assert (
+        QueryResult(dict(zip(("A", "AAAA"), answers, strict=False)), ()).build_discovery([Node("app@10.0.0.1")]).ttl
+        == 30
+    )
 
 
 def test_dns_response_that_is_cut_to_its_header_fails_the_query() -> None:

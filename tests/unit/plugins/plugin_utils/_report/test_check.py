@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the exit codes, lines and JSON output of the playbook ``check``."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Property tests for the layout of the status page's graph."""
 
-from __future__ import annotations
-
 import math
 from itertools import combinations
 

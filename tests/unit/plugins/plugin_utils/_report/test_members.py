@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for how the terminal table and the check line show a cluster with a member table."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import BaseOperation
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_for_action

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the Prometheus metrics, and for writing report files atomically."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

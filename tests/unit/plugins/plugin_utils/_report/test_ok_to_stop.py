@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How the terminal, the page and the metrics show whether each member may stop."""
 
-from __future__ import annotations
-
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.section import build_section
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table

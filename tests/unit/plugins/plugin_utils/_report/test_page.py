@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the status page's content, escaping and colours."""
 
-from __future__ import annotations
-
 import re
 from html.parser import HTMLParser
-from itertools import combinations
+from itertools import combinations, pairwise
 from math import dist
 from xml.etree import ElementTree
 
@@ -194,7 +192,7 @@ def test_summary_groups_unreachable_nodes_by_cause() -> None:
     )
     some = sentence({**refused, first: "timed out"}, finding("port_closed", {name: refused[name] for name in others}))
     assert some == f"{prefix} {', '.join(others)} {closed(refused[others[0]])}; {first} (timed out)."
-    all_differ = {name: f"time-out {name}{letter}" for name, letter in zip(names(4), "abcd")}
+    all_differ = {name: f"time-out {name}{letter}" for name, letter in zip(names(4), "abcd", strict=True)}
     assert sentence(all_differ) == f"{prefix} {', '.join(names(4))}."
 
 
@@ -256,7 +254,7 @@ def test_matrix_labels_do_not_overlap(size) -> None:
     for place, least in (('y="([0-9.]+)" class="row"', 11), ('x="([0-9.]+)" y="[0-9.]+" class="column"', 26)):
         found = [float(number) for number in re.findall(place, text)]
         assert len(found) > 5
-        assert min(after - before for before, after in zip(found, found[1:])) >= least
+        assert min(after - before for before, after in pairwise(found)) >= least
 
 
 def test_link_matrix_is_not_drawn_if_it_is_too_irregular() -> None:
@@ -329,7 +327,7 @@ def _linear(colour):
 
 
 def _luminance(colour):
-    return sum(weight * part for weight, part in zip((0.2126, 0.7152, 0.0722), _linear(colour)))
+    return sum(weight * part for weight, part in zip((0.2126, 0.7152, 0.0722), _linear(colour), strict=True))
 
 
 @pytest.mark.parametrize("colours", [LIGHT, DARK], ids=["light", "dark"])

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the advice in a scheduled run or a trial fits the schedule."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from pathlib import Path

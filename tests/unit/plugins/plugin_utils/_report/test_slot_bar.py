@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The shards of a Redis Cluster in the terminal, on the page and in the metrics."""
 
-from __future__ import annotations
-
 import re
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the custom statistics that AWX stores as job artifacts."""
 
-from __future__ import annotations
-
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 

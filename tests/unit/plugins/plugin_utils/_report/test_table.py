@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the terminal table of topologies and the details below it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import (

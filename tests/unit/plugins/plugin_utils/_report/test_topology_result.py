@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for parsing a module's result for the reports."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

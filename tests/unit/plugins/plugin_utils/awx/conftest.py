@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The AWX double with a schedule's objects, on which the steps of the role ``schedule`` run without Ansible."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The alerts that report when the scheduled jobs in AWX begin to fail, and when they work again."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 

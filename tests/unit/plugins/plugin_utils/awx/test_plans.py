@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The role's comparison of its options with the objects in AWX."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

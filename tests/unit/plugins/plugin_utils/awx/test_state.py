@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The role refuses an AWX schedule that cannot keep its state, unless the user asks for joins only."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

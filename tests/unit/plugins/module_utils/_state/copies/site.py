@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A simulated mesh whose node list is in a real git repository."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.git import read_revision

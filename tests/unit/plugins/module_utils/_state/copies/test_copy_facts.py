@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a copy of a project stores and reports, for written, live and mixed sources, without a run around it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

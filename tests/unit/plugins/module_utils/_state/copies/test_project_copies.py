@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copies of a project that share one state, and list different nodes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real git repositories decide which copy of a project has the newer node list."""
 
-from __future__ import annotations
-
 import random
 import shutil
 

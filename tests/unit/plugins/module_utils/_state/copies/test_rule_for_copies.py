@@ -6,8 +6,6 @@
 Each case lets node 4 join, and returns a checkout whose list omits that node.
 """
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

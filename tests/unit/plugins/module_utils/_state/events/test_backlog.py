@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests how events are stored, and how they wait for the hook ``on_event``."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 

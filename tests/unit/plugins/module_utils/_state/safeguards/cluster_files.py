@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Cluster files of simulated clusters, on a host that may have a schedule."""
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which polls count towards a member's absence, and what starts the count again."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

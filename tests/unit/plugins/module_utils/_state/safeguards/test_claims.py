@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reading the claims of other topologies, in a fleet that shares one state directory."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

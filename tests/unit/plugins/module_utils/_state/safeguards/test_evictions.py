@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """No process is made to leave a mesh twice, unless a person names it or a fence now keeps it out."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 

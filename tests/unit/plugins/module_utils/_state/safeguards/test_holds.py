@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How long a step that did harm is held. _reconcile/test_harm.py has whole runs."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

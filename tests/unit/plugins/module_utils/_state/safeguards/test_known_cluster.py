@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that a new cluster does not replace the one that the state knows without the operator's consent."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

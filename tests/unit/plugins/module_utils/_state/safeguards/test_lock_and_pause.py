@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Only one run at a time changes a cluster, and no run changes a paused cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which cluster files with one topology name share a state."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from unittest.mock import Mock

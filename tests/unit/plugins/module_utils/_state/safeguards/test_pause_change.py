@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Where the start or the end of a pause is written, and when it is refused."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

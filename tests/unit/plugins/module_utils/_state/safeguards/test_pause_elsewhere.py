@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A pause stops the runs of its own cluster in any state, and no other cluster's runs."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil
@@ -302,7 +300,7 @@ def test_observed_cluster_id_decides_under_another_name(tmp_path, cluster_id, is
 
 def test_longest_pause_applies_beside_a_damaged_state_and_the_own_one_ends_at_once(tmp_path):
     files = [File(tmp_path / f"{name}.cluster.yml", name=name) for name in ("b", "c", "d")]
-    for file, hours in zip(files, (1, 3, 2)):
+    for file, hours in zip(files, (1, 3, 2), strict=False):
         file.pause(hours * 3600)
     (tmp_path / "home/selfheal.cluster/a-0").mkdir()
     (tmp_path / "home/selfheal.cluster/a-0/state.json").write_text('{"pause":[}')

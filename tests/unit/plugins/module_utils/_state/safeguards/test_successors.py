@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The listed node on which each member ran."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The absence of a table member is tracked even when the source and the cluster name it differently."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lost, damaged or unusable state never shortens a removal delay or ends a pause."""
 
-from __future__ import annotations
-
 import builtins
 import errno
 import fcntl

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Where the state is: invalid addresses, one-off jobs, and the schedules of the host."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

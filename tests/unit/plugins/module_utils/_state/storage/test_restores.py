@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A state directory that is restored from a backup causes no removal."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import time

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the absence timers survive the conversion to and from the state file."""
 
-from __future__ import annotations
-
 import json
 
 import pytest
