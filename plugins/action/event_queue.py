@@ -15,6 +15,9 @@ from ..module_utils._model.roster import JOINED, LEFT
 from ..plugin_utils._hooks.located_events import begin_event_hook
 from ..plugin_utils._hooks.mailbox import receive
 from ..plugin_utils._topology.user_hosts import may_be_new_host
+lazy from ..modules.event_queue import COMMAND  # the steps that only read the mailbox need none of these
+lazy from ..plugin_utils._actions.queue_action import QueueAction
+lazy from ..plugin_utils._hooks.hook import build_test_event
 
 _ARRIVALS = (JOINED, "joined", "added", "connect_failed", "connect_refused")
 """The events that can be a node's first."""
@@ -30,10 +33,6 @@ class ActionModule(ActionBase):
         if step == "receive":
             mailbox = Path(self._templar.template(variables["__event"])["mailbox"])
             return {"changed": False, **self._take_event(mailbox, variables)}
-        from ..modules.event_queue import COMMAND
-        from ..plugin_utils._actions.queue_action import QueueAction
-        from ..plugin_utils._hooks.hook import build_test_event
-
         if step == "test":
             event = build_test_event(variables.get("converge_result", {}))
             return {"changed": False, "event": begin_event_hook(event, variables, self._templar)}

@@ -7,6 +7,7 @@ from typing import Any
 
 from ..modules.membership import COMMAND
 from ..plugin_utils._actions.module_action import FollowEvents, ModuleAction
+lazy from ..plugin_utils._actions.waiting import run_until_connected  # most tasks do not wait
 
 
 class ActionModule(ModuleAction):
@@ -19,8 +20,6 @@ class ActionModule(ModuleAction):
         run = super()._run_module
         if arguments.get("wait_timeout") is None:
             return run(arguments, variables, events, log_file)
-        from ..plugin_utils._actions.waiting import run_until_connected  # most tasks do not wait
-
         return run_until_connected(
             lambda given: run(given, variables, events, log_file), arguments, self._task, variables, self._templar
         )

@@ -835,7 +835,7 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
                 return run(events.append)
             reporter = WaitReporter(topology, state, params["wait_timeout"] == REPEATED)
             return run(events.append, lambda record: {WAIT_STATUS: reporter.describe(record)})
-        from ..module_utils._loop.loop import run_loop  # most tasks are single runs
+        from ..module_utils._loop.loop import run_loop  # an older Python could not parse "lazy import"
 
         try:
             looped = run_loop(topology, params["max_rounds"], params["full"], timing, events.append, state)

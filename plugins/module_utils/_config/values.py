@@ -10,6 +10,7 @@ from contextlib import suppress
 from datetime import UTC, datetime, tzinfo
 from itertools import groupby
 from typing import Any
+lazy from zoneinfo import ZoneInfo  # Python 3.8 lacks it
 
 from .._model.endpoints import rejoin_split_passwords
 from .._model.errors import OptionError
@@ -80,8 +81,6 @@ def parse_time(option: str, value: str) -> float:
 def _time_zone(offset: str | None, name: str | None) -> tzinfo | None:
     if not name:
         return datetime.strptime(offset, "%z").tzinfo if offset else UTC
-    from zoneinfo import ZoneInfo  # Python 3.8 lacks it
-
     return ZoneInfo(name)
 
 

@@ -4,11 +4,10 @@
 """The registry that finds and creates drivers by name.
 
 Ansible compiles each imported file of a collection in every run, so a driver's code is imported only when a topology
-uses it. The imports are statements, because Ansible reads those to decide which files a remote host gets.
+uses it. Reading a lazily imported name runs its import, hence the lambdas.
 """
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING
 
 from .._model.options import DriverOptions, Topology
 from .ejabberd import options as ejabberd
@@ -18,61 +17,23 @@ from .exec import options as exec_driver
 from .external import options as external
 from .rabbitmq import options as rabbitmq
 from .redis_cluster import options as redis_cluster
-
-if TYPE_CHECKING:
-    from .base import Driver
-
-
-def _load_erlang() -> Callable[[Topology], Driver]:
-    from .erlang.driver import ErlangDriver
-
-    return ErlangDriver
-
-
-def _load_ejabberd() -> Callable[[Topology], Driver]:
-    from .ejabberd.driver import EjabberdDriver
-
-    return EjabberdDriver
-
-
-def _load_etcd() -> Callable[[Topology], Driver]:
-    from .etcd.driver import EtcdDriver
-
-    return EtcdDriver
-
-
-def _load_exec() -> Callable[[Topology], Driver]:
-    from .exec.driver import ExecDriver
-
-    return ExecDriver
-
-
-def _load_external() -> Callable[[Topology], Driver]:
-    from .external.driver import ExternalDriver
-
-    return ExternalDriver
-
-
-def _load_rabbitmq() -> Callable[[Topology], Driver]:
-    from .rabbitmq.driver import RabbitDriver
-
-    return RabbitDriver
-
-
-def _load_redis_cluster() -> Callable[[Topology], Driver]:
-    from .redis_cluster.driver import RedisClusterDriver
-
-    return RedisClusterDriver
-
+lazy from .base import Driver
+lazy from .ejabberd.driver import EjabberdDriver
+lazy from .erlang.driver import ErlangDriver
+lazy from .etcd.driver import EtcdDriver
+lazy from .exec.driver import ExecDriver
+lazy from .external.driver import ExternalDriver
+lazy from .rabbitmq.driver import RabbitDriver
+lazy from .redis_cluster.driver import RedisClusterDriver
 
 _DRIVERS: Mapping[str, tuple[Callable[[], Callable[[Topology], Driver]], DriverOptions]] = {
-    "erlang": (_load_erlang, erlang.OPTIONS),
-    "ejabberd": (_load_ejabberd, ejabberd.OPTIONS),
-    "etcd": (_load_etcd, etcd.OPTIONS),
-    "exec": (_load_exec, exec_driver.OPTIONS),
-    "external": (_load_external, external.OPTIONS),
-    "rabbitmq": (_load_rabbitmq, rabbitmq.OPTIONS),
-    "redis_cluster": (_load_redis_cluster, redis_cluster.OPTIONS),
+    "erlang": (lambda: ErlangDriver, erlang.OPTIONS),
+    "ejabberd": (lambda: EjabberdDriver, ejabberd.OPTIONS),
+    "etcd": (lambda: EtcdDriver, etcd.OPTIONS),
+    "exec": (lambda: ExecDriver, exec_driver.OPTIONS),
+    "external": (lambda: ExternalDriver, external.OPTIONS),
+    "rabbitmq": (lambda: RabbitDriver, rabbitmq.OPTIONS),
+    "redis_cluster": (lambda: RedisClusterDriver, redis_cluster.OPTIONS),
 }
 NAMES = tuple(_DRIVERS)
 OPERATIONS = tuple(operation for _load, options in _DRIVERS.values() for operation in options.operations)

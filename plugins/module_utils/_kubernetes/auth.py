@@ -25,6 +25,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
+lazy from urllib3 import HTTPResponse
 
 from .._model.errors import OptionError
 from .api_timeout import TIMEOUT_NAME
@@ -98,8 +99,6 @@ class ApiConnection:
 
     def headers_for_urllib3(self) -> Any:
         """Return the headers as an HTTPHeaderDict, which allows repeated names."""
-        from urllib3 import HTTPResponse
-
         headers = HTTPResponse().headers  # urllib3 1 does not export the class
         headers.extend(self.headers)
         return headers

@@ -16,6 +16,8 @@ from functools import partial
 from typing import Any
 from urllib.parse import urlencode
 
+lazy import urllib3
+
 from .._io.http import HttpChannel
 from .api_timeout import TIMEOUT_VARIABLE, api_timeout
 from .auth import ApiConnection
@@ -157,8 +159,6 @@ def _send(connection: ApiConnection, method: str, url: str, body: bytes | None, 
 
     A write can be repeated safely: if the first attempt took effect, the second one causes a conflict.
     """
-    import urllib3
-
     headers = connection.headers_for_urllib3()
     headers["Content-Type"] = "application/json"
     deadline = time.monotonic() + timeout

@@ -11,6 +11,8 @@ from datetime import UTC, datetime
 from typing import Any
 from urllib.parse import urlsplit
 
+lazy from cryptography import x509
+
 from .._io.secrets import mask
 from .._io.text import truncate_to_one_line
 from .._io.tls_failures import EXPIRED, NOT_TLS_ERRORS, NOT_YET_VALID, OTHER_HOST, UNKNOWN_ISSUER
@@ -94,8 +96,6 @@ def read_certificate(path: str) -> tuple[str, datetime, datetime]:
 
     :raises ValueError: the file contains no readable certificate.
     """
-    from cryptography import x509
-
     with open(path, "rb") as file:
         pem = file.read(_MAX_CERTIFICATE_BYTES)
     try:

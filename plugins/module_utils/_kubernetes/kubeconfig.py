@@ -15,6 +15,8 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
+lazy from kubernetes.config import kube_config
+
 from .._model.errors import DiscoveryError, MissingLibraryError, OptionError
 from .credential_plugin import get_plugin_credentials
 from .kubeconfig_files import (
@@ -145,8 +147,6 @@ def _user_token(user: dict[str, Any], user_label: str) -> str:
 
 
 def _load_client_configuration(chosen: KubeContext, user: Mapping[str, Any], configuration: Any) -> None:
-    from kubernetes.config import kube_config
-
     client: Any = kube_config
     paths, name = chosen.source.paths, chosen.context
     single_context = {

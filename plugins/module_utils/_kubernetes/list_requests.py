@@ -20,6 +20,8 @@ from functools import partial
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
+lazy import urllib3
+
 from .._io.http import read_body
 from .._io.threads import start_daemon_thread
 from .._model.errors import ClusterError, DiscoveryError, OptionError
@@ -243,8 +245,6 @@ def parse_retry_after(headers: Mapping[str, str]) -> float:
 def _get_page_once(
     connection: ApiConnection, listing: ListRequest, shared_connection: ListConnection, path: str, budget: int
 ) -> ApiResponse:
-    import urllib3
-
     deadline = time.monotonic() + listing.timeout
 
     def send_request(read_timeout: float = listing.timeout) -> ApiResponse:
@@ -313,8 +313,6 @@ def translate_request_errors(connection: ApiConnection, what: str, timeout: floa
 
     :param what: describes the request in messages.
     """
-    import urllib3
-
     names = connection.option_names
     try:
         yield

@@ -21,8 +21,12 @@ import ssl
 import traceback
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import urlsplit
+
+lazy from websockets.asyncio.client import ClientConnection, connect
+lazy from websockets.exceptions import ConnectionClosed, InvalidHandshake, InvalidProxy, InvalidStatus
+lazy from websockets.typing import Subprotocol
 
 from .._io.net import Address, DeadlinePassed, open_tcp_socket, resolve_host, split_deadline_among_addresses
 from .._io.text import truncate_to_one_line
@@ -33,10 +37,6 @@ from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, is_pod_not_found, status_message, tls_advice
 from .names import USER_AGENT
 from .pods import Pod
-
-if TYPE_CHECKING:
-    from websockets.asyncio.client import ClientConnection
-    from websockets.asyncio.client import connect as Connect
 
 CLOSE_TIMEOUT = 1.0
 """Seconds for the peer's closing handshake of a WebSocket."""
@@ -98,8 +98,6 @@ class ApiServer:
         :param deadline: a time on the event loop's clock.
         :raises PortForwardError: the API server is unreachable, or rejects the port-forward.
         """
-        from websockets.exceptions import InvalidHandshake, InvalidProxy, InvalidStatus
-
         host, is_gone = self.connection.host, False
         try:
             return await asyncio.wait_for(self._connect_websocket(pod, port, deadline), _time_left(deadline))
@@ -127,8 +125,6 @@ class ApiServer:
         raise PortForwardError(evidence=f"port-forward to {pod}: {problem}", is_down=is_gone)
 
     async def _connect_websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
-        from websockets.typing import Subprotocol
-
         path = f"/api/v1/namespaces/{pod.namespace}/pods/{pod.name}/portforward?ports={port}"
         options: dict[str, Any] = (
             {"proxy": self.proxy} if self.proxy else {"sock": await self._connect_socket(deadline)}
@@ -181,9 +177,7 @@ class ApiServer:
 
 
 @functools.lru_cache
-def _websocket_connector() -> type[Connect]:
-    from websockets.asyncio.client import connect
-
+def _websocket_connector() -> type[connect]:
     class ConnectorWithoutRedirects(connect):
         def process_redirect(self, exc: Exception) -> Exception:
             """Refuse to follow redirects, which could send the API token to another host."""
@@ -272,8 +266,6 @@ class PortForward:
                 self._websocket.transport.abort()
 
     async def _copy_to_pod(self) -> None:
-        from websockets.exceptions import ConnectionClosed
-
         loop = asyncio.get_running_loop()
         with contextlib.suppress(OSError, ConnectionClosed):
             while True:
@@ -283,8 +275,6 @@ class PortForward:
                 await self._websocket.send(_DATA + data)
 
     async def _copy_from_pod(self) -> None:
-        from websockets.exceptions import ConnectionClosed
-
         loop = asyncio.get_running_loop()
         with contextlib.suppress(OSError, ConnectionClosed):
             while True:
@@ -315,8 +305,6 @@ class _NotAPortForwardError(Exception):
 
 
 async def _read_port_headers(websocket: ClientConnection, port: int) -> None:
-    from websockets.exceptions import ConnectionClosed
-
     for channel in (_DATA, _ERROR):
         try:
             message = await websocket.recv()

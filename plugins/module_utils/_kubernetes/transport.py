@@ -11,6 +11,10 @@ from typing import Any, NamedTuple
 from urllib.parse import unquote, urlsplit
 from urllib.request import getproxies
 
+lazy import urllib3
+lazy from kubernetes.client import rest
+lazy from urllib3.util import ssl_
+
 from .._model.errors import DiscoveryError, MissingLibraryError
 from .token_configuration import TokenConfiguration
 
@@ -47,8 +51,6 @@ def create_tls_context(configuration: Any, names: OptionNames) -> ssl.SSLContext
     :param configuration: the client settings, with the paths of the certificates.
     :raises DiscoveryError: a certificate can't be read.
     """
-    from urllib3.util import ssl_
-
     verified = configuration.verify_ssl
     context: ssl.SSLContext = ssl_.create_urllib3_context(cert_reqs=ssl.CERT_REQUIRED if verified else ssl.CERT_NONE)
     # Verify what kubectl verifies: the chain, its dates and the host name. On Python 3.13, urllib3 also enforces strict
@@ -122,12 +124,8 @@ def create_pool(configuration: Any, tls: ssl.SSLContext | None) -> Any:
     :raises MissingLibraryError: the proxy needs a library that is not installed.
     :raises DiscoveryError: the proxy is not a URL.
     """
-    import urllib3
-
     if isinstance(configuration, TokenConfiguration):
         return urllib3.PoolManager(ssl_context=tls)
-    from kubernetes.client import rest
-
     if configuration.proxy:
         _normalize_proxy(configuration)
     try:
@@ -147,8 +145,6 @@ def create_pool(configuration: Any, tls: ssl.SSLContext | None) -> Any:
 
 def _normalize_proxy(configuration: Any) -> None:
     """Prepare the proxy URL for urllib3: add ``http://`` if it has no scheme, and put its credentials in a header."""
-    import urllib3
-
     if "://" not in configuration.proxy:
         configuration.proxy = f"http://{configuration.proxy}"
     try:

@@ -15,6 +15,8 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
+lazy import urllib3
+
 from .._io.http import HttpChannel
 from .auth import ApiConnection, build_api_connection
 from .diagnostics import root_cause, sanitize_server_message
@@ -122,8 +124,6 @@ class WatchAttempt:
         return read_page(listing, answer, list_resource_version)
 
     def _open_stream(self, connection: ApiConnection, seconds: int) -> Any:
-        import urllib3
-
         listing = self._listing
         timeout = urllib3.Timeout(connect=listing.timeout, read=seconds + listing.timeout)
         with translate_request_errors(connection, listing.describe("watch"), listing.timeout):
@@ -135,8 +135,6 @@ class WatchAttempt:
         raise error_for_response(connection, self._config, listing, answer, "watch")
 
     def _read_stream(self, connection: ApiConnection, response: Any) -> None:
-        import urllib3
-
         self.opened_at = time.monotonic()
         self._opened()
         decoder = WatchDecoder()

@@ -6,7 +6,7 @@
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .._model.findings import NO_ANSWER_CODES, NODE_CODES, OUTSIDE_CODES, SCHEDULE_CODES, Code, Finding
 from .._model.names import abbreviate_names, natural_sorted
@@ -16,10 +16,8 @@ from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import FindingResult, OverrideResult, RefusalCause
 from .operations import verb_for_action
-
-if TYPE_CHECKING:  # every module imports this file, also for a discovery
-    from .._model.observation import Observation
-    from .._planner.obstacles import Override
+lazy from .._model.observation import Observation  # a discovery needs neither of these
+lazy from .._planner.obstacles import Override
 
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""

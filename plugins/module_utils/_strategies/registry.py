@@ -4,7 +4,7 @@
 """The registry of discovery strategies, and the entry points that poll or watch a source.
 
 Ansible compiles each imported file of a collection in every run, so a strategy's code is imported only when a topology
-uses it. The imports are statements, because Ansible reads those to decide which files a remote host gets.
+uses it. Reading a lazily imported name runs its import, hence the lambdas.
 """
 
 from collections.abc import Callable, Mapping
@@ -24,56 +24,33 @@ from .common.union import unite
 from .gossip.options import GOSSIP
 from .inventory.options import INVENTORY
 from .kubernetes.options import KUBERNETES
+lazy from . import command, dns, dns_srv, erlang_hosts, kubernetes_dns, kubernetes_dns_srv, local_epmd, rancher, static
+lazy from .common.basename_patterns import discover_with_pattern
+lazy from .gossip import strategy as gossip
+lazy from .inventory import strategy as inventory
+lazy from .kubernetes import api_source
 
-_OWN_OPTIONS: Mapping[str, StrategyOptions] = {
-    "kubernetes": KUBERNETES,
-    "dns": options.DNS,
-    "dns_srv": options.DNS_SRV,
-    "kubernetes_dns": options.KUBERNETES_DNS,
-    "kubernetes_dns_srv": options.KUBERNETES_DNS_SRV,
-    "static": options.STATIC,
-    "local_epmd": options.LOCAL_EPMD,
-    "erlang_hosts": options.ERLANG_HOSTS,
-    "gossip": GOSSIP,
-    "rancher": options.RANCHER,
-    "inventory": INVENTORY,
-    "command": options.COMMAND,
+type _Poll = Callable[[Mapping[str, Any], int], Discovery]
+
+_STRATEGIES: Mapping[str, tuple[Callable[[], _Poll], StrategyOptions]] = {
+    "kubernetes": (lambda: api_source.discover, KUBERNETES),
+    "dns": (lambda: dns.discover, options.DNS),
+    "dns_srv": (lambda: dns_srv.discover, options.DNS_SRV),
+    "kubernetes_dns": (lambda: kubernetes_dns.discover, options.KUBERNETES_DNS),
+    "kubernetes_dns_srv": (lambda: kubernetes_dns_srv.discover, options.KUBERNETES_DNS_SRV),
+    "static": (lambda: static.discover, options.STATIC),
+    "local_epmd": (lambda: local_epmd.discover, options.LOCAL_EPMD),
+    "erlang_hosts": (lambda: erlang_hosts.discover, options.ERLANG_HOSTS),
+    "gossip": (lambda: gossip.discover, GOSSIP),
+    "rancher": (lambda: rancher.discover, options.RANCHER),
+    "inventory": (lambda: inventory.discover, INVENTORY),
+    "command": (lambda: command.discover, options.COMMAND),
 }
 _OPTIONS = {
     name: replace(own, options={**own.options, "allow_empty": Option("bool", False)})
-    for name, own in _OWN_OPTIONS.items()
+    for name, (_load, own) in _STRATEGIES.items()
 }
 NAMES = tuple(_OPTIONS)
-
-
-def _load(strategy: str) -> Callable[[Mapping[str, Any], int], Discovery]:
-    if strategy == "kubernetes":
-        from .kubernetes.api_source import discover as poll
-    elif strategy == "dns":
-        from .dns import discover as poll
-    elif strategy == "dns_srv":
-        from .dns_srv import discover as poll
-    elif strategy == "kubernetes_dns":
-        from .kubernetes_dns import discover as poll
-    elif strategy == "kubernetes_dns_srv":
-        from .kubernetes_dns_srv import discover as poll
-    elif strategy == "static":
-        from .static import discover as poll
-    elif strategy == "local_epmd":
-        from .local_epmd import discover as poll
-    elif strategy == "erlang_hosts":
-        from .erlang_hosts import discover as poll
-    elif strategy == "gossip":
-        from .gossip.strategy import discover as poll
-    elif strategy == "rancher":
-        from .rancher import discover as poll
-    elif strategy == "inventory":
-        from .inventory.strategy import discover as poll
-    elif strategy == "command":
-        from .command import discover as poll
-    else:
-        raise ValueError(strategy)
-    return poll
 
 
 def get_declared_options(strategy: str) -> StrategyOptions:
@@ -110,11 +87,10 @@ def discover(source: Source, attempt: int = 0) -> Discovery:
 
 
 def _poll_one_source(source: Source, attempt: int) -> Discovery:
-    poll = _load(source.strategy)
+    load, _options = _STRATEGIES[source.strategy]
+    poll = load()
     try:
         if is_basename_pattern(source.config.get("node_basename")):
-            from .common.basename_patterns import discover_with_pattern
-
             found = discover_with_pattern(source.config, lambda config: poll(config, attempt))
         else:
             found = poll(source.config, attempt)
@@ -135,10 +111,9 @@ async def watch(source: Source, changed: Callable[[], None], on_message: Callabl
     :raises OptionError: an option turns out to be wrong.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     """
-    from .kubernetes import api_source  # the only source that can be watched
 
     async def watch_one(one: Source) -> None:
         with options_under(one.prefix):
-            await api_source.watch(one.config, changed, on_message)
+            await api_source.watch(one.config, changed, on_message)  # the only source that can be watched
 
     await run_until_first_error(watch_one(one) for one in source.parts if _OPTIONS[one.strategy].watchable)

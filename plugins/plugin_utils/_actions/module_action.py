@@ -12,7 +12,7 @@ import tempfile
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
@@ -47,10 +47,10 @@ from .._topology.find import NAMED_IN_ROLE, OWN_TASK, ROLE, find_topology
 from .._topology.in_process import becomes_on_controller, can_run_in_process
 from .._topology.module_defaults import with_module_defaults
 from .named_task import NamedTask
-
-if TYPE_CHECKING:
-    from .._monitor.task_reporter import TaskReporter
-
+lazy from .._hooks.located_events import HOOKS  # most tasks change nothing
+lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
+lazy from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
+lazy from .._monitor.task_reporter import TaskReporter
 
 type FollowEvents = Callable[[], AbstractContextManager[Any]]
 """Returns a context manager that prints the events of one run."""
@@ -92,9 +92,6 @@ class ModuleAction(ActionBase):
         """Return a reporter if this task is a loop in a pod that has probes. An async loop outlives its task."""
         if "duration" not in self.command.spec or self._task.check_mode or self._task.async_val:
             return None
-        from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
-        from .._monitor.task_reporter import TaskReporter
-
         if not (files := HealthFiles.from_environment()):
             return None
         arguments = self._task.args
@@ -226,8 +223,6 @@ class ModuleAction(ActionBase):
         )
         hook = None
         if self._topology and OWN_TASK in variables and total_loop_duration_seconds(arguments.get("duration") or 0):
-            from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
-
             hook = prepare_hooks_of_loop(self._task, self._topology, log_file, is_in_process)
         if is_in_process:
             try:
@@ -260,8 +255,6 @@ class ModuleAction(ActionBase):
 
 
 def _warn_of_skipped_hooks(topology: TopologyDefinition) -> None:
-    from .._hooks.located_events import HOOKS  # most tasks change nothing
-
     if hooks := " and ".join(hook for hook in HOOKS.values() if f"topology_{hook}" in topology.variables):
         Display().warning(
             f"topology {topology.name!r}: a module does not run {hooks}. To run hooks, use the role {ROLE} with "

@@ -19,6 +19,7 @@ from .._inventory.cluster_file import ADD_HOST
 from .._topology.definition import TopologyDefinition
 from .._topology.find import NAMED_IN_ROLE, OWN_TASK, ROLE
 from .._topology.in_process import becomes_on_controller
+lazy from ...module_utils._state.storage.location import turns_state_off  # a discovery needs no state
 
 _STATE_OPTIONS = ("config", "driver", "extra_sources", "memory", "policy.scope")
 """The options that, with the name, select a topology's stored state."""
@@ -78,8 +79,6 @@ class NamedTask:
         with suppress(TypeError):  # validation reports a policy that is not a dictionary
             values["policy.scope"] = check_type_dict(given.get("policy") or {}).get("scope")
         if (memory := given.get("memory")) is not None:
-            from ...module_utils._state.storage.location import turns_state_off  # a discovery needs no state
-
             # Without one of its own, the topology may use the memory that a schedule was installed with.
             own = self.topology.resolve("topology_memory")
             is_same = not turns_state_off(str(memory)) if own is None else str(memory) == str(own)

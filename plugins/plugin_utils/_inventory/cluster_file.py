@@ -25,6 +25,7 @@ from ...module_utils._model.suggestions import unknown_options
 from ...module_utils._strategies import registry as strategies
 from .hidden_secrets import hide_secrets
 from .source_options import LocatedError, PluginError, UnknownOptionsError
+lazy from ...module_utils._drivers import tasks  # this loads the base class of the drivers, and the rules
 
 FACTS_SPEC: dict[str, dict[str, Any]] = {
     key: {"type": "bool", "default": False} for key in ("reversible", "transitive")
@@ -182,8 +183,6 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
     fail_on = known.get("fail_on") or ()
     parse_fail_on([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASK_FILE_OPTIONS):
-        from ...module_utils._drivers import tasks  # this loads the base class of the drivers, and the rules
-
         check_driver_supports_options("task files", tasks.OPTIONS, known)
     elif any(options.get(key) for key in _DRIVER_OPTIONS):
         _check_driver(options, known)

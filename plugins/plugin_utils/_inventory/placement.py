@@ -29,6 +29,7 @@ from .hidden_layers import HiddenLayers
 from .machines import DISCOVERED_VARIABLE, NAMED_VARIABLE
 from .problems import InventoryProblems
 from .unlisted_hosts import ClusterHosts
+lazy from .own_machines import merge_into_machines  # needs the network code, which most runs do without
 
 DISCOVER_VARIABLE = "SELFHEAL_CLUSTER_DISCOVER"
 
@@ -108,8 +109,6 @@ class Placement:
         nodes = [host for host in dict.fromkeys(self.nodes) if self._inventory.hosts.get(host.name) is host]
         machines = [host for host in self._inventory.hosts.values() if _is_machine(host)] if nodes else []
         if machines:
-            from .own_machines import merge_into_machines  # needs the network code, which most runs do without
-
             nodes = merge_into_machines(self._inventory, self._loader, self._path, nodes, machines)
         if self._is_inventory or not (machines or is_import):
             return []

@@ -13,6 +13,8 @@ from ...module_utils._config.sources import EXTRA_SOURCES
 from ...module_utils._model.errors import OptionError
 from ...module_utils._model.options import Source
 from .source_options import call_with_masked_errors, options_of_source, strip_ansible_tags
+lazy from ...module_utils._kubernetes.auth import find_kubectl_login  # most runs need no Kubernetes client
+lazy from ...module_utils._strategies.kubernetes.running_pods import list_running_pods
 
 CONTAINER_VARIABLE = "ansible_kubectl_container"
 CONTAINER = trust_as_template(
@@ -29,8 +31,6 @@ If an option of that plugin has two variables, the second wins wherever it is se
 
 def describe_login(source: Source) -> str:
     """Return a digest of the login that cached pods contain."""
-    from ...module_utils._kubernetes.auth import find_kubectl_login
-
     login = call_with_masked_errors(
         source.topology, options_of_source(source), lambda: find_kubectl_login(source.config)
     )
@@ -42,8 +42,6 @@ def list_pod_hosts(source: Source, allows_all_namespaces: bool) -> list[dict[str
 
     :raises PluginError: the pods cannot be listed, or kubectl cannot use the source's login.
     """
-    from ...module_utils._kubernetes.auth import find_kubectl_login  # most runs need no Kubernetes client
-    from ...module_utils._strategies.kubernetes.running_pods import list_running_pods
 
     def list_pods() -> list[dict[str, Any]]:
         if source.extra:

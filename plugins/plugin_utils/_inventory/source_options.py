@@ -26,6 +26,7 @@ from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ...module_utils._model.options import Source
 from ...module_utils._model.suggestions import join_problems, unknown_options
 from ...module_utils._strategies.registry import discover
+lazy from ...module_utils._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
 
 type Spec = Mapping[str, Mapping[str, Any]]
 
@@ -184,8 +185,6 @@ def _api_server_cache_key(config: Mapping[str, Any]) -> Any:
 
     An invalid kubeconfig is not reported here, because the discovery reports it.
     """
-    from ...module_utils._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
-
     try:
         return api_server_key(defaultdict(lambda: None, config))
     except ClusterError, TypeError, ValueError:

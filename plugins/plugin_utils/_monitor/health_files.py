@@ -34,6 +34,8 @@ from typing import Any
 from ...module_utils._io.text import make_printable, truncate
 from ...module_utils._model.display import Sample
 from ...module_utils._model.reasons import VERDICTS
+lazy from .._report.metrics import topology_samples  # most runs are not in a pod
+lazy from .._report.topology_result import parse_result
 
 DIRECTORY_VARIABLE = "SELFHEAL_CLUSTER_HEALTH"
 HANG_VARIABLE = "SELFHEAL_CLUSTER_HANG_SECONDS"
@@ -114,9 +116,6 @@ class HealthFiles:
 
     def mark_loop_failed(self, topology: str, problem: str) -> None:
         """Record a failure that left no result, so none of the verdicts applies."""
-        from .._report.metrics import topology_samples  # most runs are not in a pod
-        from .._report.topology_result import parse_result
-
         verdicts = [Sample("verdict", (("topology", topology), ("verdict", one)), 0) for one in VERDICTS]
         self.write_samples(topology, [*topology_samples(parse_result(topology, {}, problem)), *verdicts])
         self.mark_outcome(topology, problem)

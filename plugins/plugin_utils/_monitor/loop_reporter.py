@@ -7,7 +7,6 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
 from ...module_utils._config.topology import parse_fail_on
 from ...module_utils._loop.loop_observer import LoopObserver
@@ -26,9 +25,7 @@ from .._report.topology_result import parse_result
 from .conditions import Conditions, state_problems
 from .health_files import HealthFiles, hang_seconds
 from .renewal import offer_handover, wait_for_previous_loop
-
-if TYPE_CHECKING:
-    from .pod_events import PodEvents
+lazy from .pod_events import PodEvents
 
 _NORMAL = ("joined", "added", "left", "back", "connect_refused", "prune_refused", "paused", "resumed", "watch", ENDED)
 _WARNINGS = ("connect_failed", "rejoined", "came_back", "lost", "held", FAILED, DROPPED, "hook_failed", BEGAN)

@@ -8,16 +8,13 @@ import threading
 import time
 from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
 
 from ...module_utils._module import CommandRequest
 from .health_files import HealthFiles, hang_seconds
 from .renewal import wait_for_next_run
-
-if TYPE_CHECKING:
-    from .loop_reporter import LoopReporter
-    from .metrics_server import MetricsServer
-    from .pod_events import PodEvents
+lazy from .loop_reporter import LoopReporter  # most runs are not in a pod
+lazy from .metrics_server import MetricsServer  # most runs serve nothing
+lazy from .pod_events import PodEvents  # most runs need no Kubernetes client
 
 METRICS_VARIABLE = "SELFHEAL_CLUSTER_METRICS"
 """The address on which to serve metrics. Without it, nothing listens."""
@@ -52,19 +49,11 @@ def monitor_loops(
         monitor.stop()
 
 
-def _open_pod_events(pod: str, log: Callable[[str], None]) -> PodEvents:
-    from .pod_events import PodEvents  # most runs need no Kubernetes client
-
-    return PodEvents(pod, log)
-
-
 class _Monitor:
     def __init__(self, files: HealthFiles, requests: Mapping[str, CommandRequest], log: Callable[[str], None]) -> None:
-        from .loop_reporter import LoopReporter  # most runs are not in a pod
-
         pod = os.environ.get(POD_VARIABLE)
         self._files = files
-        self._events = _open_pod_events(pod, log) if pod else None
+        self._events = PodEvents(pod, log) if pod else None
         self._address_to_serve = os.environ.get(METRICS_VARIABLE, "")
         self.reporters = {
             key: LoopReporter(request, files, self._events, bool(self._address_to_serve))
@@ -110,8 +99,6 @@ class _Monitor:
         self._queue_events()
 
     def _start_server(self) -> None:
-        from .metrics_server import MetricsServer  # most runs serve nothing
-
         try:
             server = MetricsServer(self._address_to_serve, self._files)
         except (OSError, OverflowError, ValueError) as error:

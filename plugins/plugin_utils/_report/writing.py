@@ -19,6 +19,7 @@ from ...module_utils._results.events import utc_now
 from .files import ReportFile
 from .kept import Definitions
 from .topology_result import TopologyResult
+lazy from . import metrics, page  # most runs write neither
 
 FILES_SPEC = {
     "page": {"type": "path"},
@@ -59,16 +60,11 @@ def _report_files(
     mode = _parse_file_mode(options["mode"])
     refresh = _parse_refresh_seconds(options["refresh"])
     definitions = Definitions.from_variables(variables)
-    # Ansible compiles a collection's files in every run, so each format is imported only if it is needed.
     if options["page"]:
-        from . import page
-
         commands = _converge_commands(variables)
         render = partial(page.render_page, results, options["title"], utc_now(), refresh, commands, definitions)
         yield ReportFile(absolute_path(options["page"]), render, mode, page.without_timestamps)
     if options["metrics"]:
-        from . import metrics
-
         render = partial(metrics.format_metrics, results, definitions)
         yield ReportFile(absolute_path(options["metrics"]), render, mode, metrics.without_timestamps)
 

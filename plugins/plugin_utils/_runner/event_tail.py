@@ -18,6 +18,7 @@ from ansible.utils.display import Display
 from ...module_utils._io.text import make_printable
 from ...module_utils._results.operations import event_display_name
 from .interruption import SignalMaskedThread
+lazy from ...module_utils._results.events import repeats_loop_event  # a discovery has no events
 
 _POLL_SECONDS = 0.2
 _MAX_READ_BYTES = 1 << 20
@@ -130,8 +131,6 @@ def print_to_stderr(line: str) -> None:
 
 def format_event(line: bytes) -> str | None:
     """Format a JSON event as a readable line without control characters. Return None if there is nothing to show."""
-    from ...module_utils._results.events import repeats_loop_event  # a discovery has no events
-
     try:
         event: Any = json.loads(line)
         clock = event["time"][11:19]

@@ -9,6 +9,9 @@ from pathlib import Path
 
 from ansible import constants as C
 
+lazy from .._report.table import TableLine  # a task that only calls a module needs no report
+lazy from .._report.terminal import print_lines
+
 
 def set_exit_report(topology: str, lines: Sequence[str]) -> None:
     """Store the lines that Ansible's main process prints when it exits, in place of the topology's earlier lines."""
@@ -22,7 +25,4 @@ def print_exit_reports() -> None:
         lines = json.loads(path.read_text())
         path.unlink()
         if lines:
-            from .._report.table import TableLine  # a task that only calls a module needs no report
-            from .._report.terminal import print_lines
-
             print_lines([TableLine(line) for line in lines])

@@ -10,7 +10,7 @@ down and unreported for hours.
 import time
 from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from ...module_utils._config.topology import parse_fail_on, parse_topology
 from ...module_utils._config.values import total_loop_duration_seconds
@@ -23,9 +23,7 @@ from ...module_utils._reconcile.runs import check_max_rounds
 from ...module_utils._results.events import add_timestamp, build_event
 from ...module_utils._results.events_file import EventsFile
 from .._monitor.monitor import monitor_loops
-
-if TYPE_CHECKING:
-    from .._monitor.loop_reporter import LoopReporter
+lazy from .._monitor.loop_reporter import LoopReporter
 
 _POLL_SECONDS = 0.5
 _MIN_DURATION = 0.1

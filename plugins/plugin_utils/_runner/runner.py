@@ -17,7 +17,7 @@ from collections.abc import Callable, Generator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext, redirect_stderr, redirect_stdout, suppress
 from functools import partial
 from multiprocessing import parent_process
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from ansible import constants as C
 from ansible.utils.display import Display
@@ -29,10 +29,9 @@ from ...module_utils._module import Command, CommandRequest, CommandResult, exec
 from ...module_utils._state.storage.jobs import detect_run_context
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
-
-if TYPE_CHECKING:
-    from .._monitor.loop_reporter import LoopReporter
-    from .loop_supervisor import SupervisedLoop
+lazy from ...module_utils._kubernetes.shared_watches import share_watches
+lazy from .._monitor.loop_reporter import LoopReporter
+lazy from .loop_supervisor import SupervisedLoop, supervise_loops  # this loads the reconciler and the state
 
 _MAX_THREADS = 100
 """The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""
@@ -225,16 +224,12 @@ def _supervise_loops(
 ) -> AbstractContextManager[Mapping[str, SupervisedLoop]]:
     if not loops:
         return nullcontext({})
-    from .loop_supervisor import supervise_loops  # this loads the reconciler, the state and the monitor
-
     return supervise_loops(loops, restart_all)
 
 
 def _share_kubernetes_watches(is_needed: bool) -> AbstractContextManager[None]:
     if not is_needed:
         return nullcontext()
-    from ...module_utils._kubernetes.shared_watches import share_watches
-
     return share_watches()
 
 

@@ -10,12 +10,9 @@ that Ansible sends them to a remote host with the module.
 import os
 import sys
 from importlib.util import find_spec
-from typing import TYPE_CHECKING
 
 from ..._model.errors import MissingLibraryError
-
-if TYPE_CHECKING:
-    from .programs import galera, mongodb, patroni  # noqa: F401  # pylint: disable=unused-import
+lazy from .programs import galera, mongodb, patroni  # noqa: F401  # pylint: disable=unused-import
 
 LIBRARIES: dict[str, str | None] = {"galera": "pymysql", "mongodb": "pymongo", "patroni": None}
 """The library that each program needs."""

@@ -41,6 +41,7 @@ from ..storage.store import StateStore
 from .identity import ProjectCopy
 from .never_listed import select_unknown_to_schedule
 from .revisions import find_revision_of_checkout
+lazy from ..._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
 
 _FILES_VARIABLE = "SELFHEAL_CLUSTER_FILES"
 """A pod's script sets this to a checksum of the mounted project."""
@@ -315,8 +316,6 @@ def _names_in_source(state: State, observation: Observation) -> frozenset[str]:
 def _identify_servers(source: Source) -> object:
     """Return what selects a source's servers. For Kubernetes, that includes the environment, such as KUBECONFIG."""
     if get_declared_options(source.strategy).uses_kubernetes_api:
-        from ..._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
-
         with suppress(ClusterError):  # the discovery reports it
             return api_server_key(source.config)
     return [source.config.get(option) for option in ("nameservers", "port", "host")]

@@ -12,6 +12,8 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
+lazy import yaml  # a remote host may lack it
+
 from ..._strategies import registry as strategies
 from ..storage.records import Definition
 
@@ -83,8 +85,6 @@ def read_topologies(path: str) -> Mapping[str, Any] | None:
 
 @lru_cache(maxsize=8)
 def _parse_file(path: str, _changed: int, _size: int) -> Mapping[str, Any] | None:
-    import yaml  # a remote host may lack it
-
     loader: Any = type("AnyTagLoader", (getattr(yaml, "CSafeLoader", yaml.SafeLoader),), {})
     loader.add_multi_constructor("!", lambda _loader, tag, _node: tag)  # !vault and !unsafe
     try:

@@ -9,15 +9,13 @@ time. Timers, claims, intents, pauses and maintenance are built on top of it.
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable, Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
 from .clock import ClockReading
 from .schema import State
-
-if TYPE_CHECKING:
-    from .reserve import Reserve
+lazy from .reserve import Reserve
 
 type Change = Callable[[State], None]
 

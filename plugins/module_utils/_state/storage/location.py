@@ -23,6 +23,8 @@ from .jobs import SCHEDULE_VARIABLE
 from .namesakes import ListedCluster
 from .records import MaintenanceRecord
 from .schema import State
+lazy from .config_map import StateConfigMap  # most runs need no Kubernetes client
+lazy from .namespace import open_namespace, select_access
 
 _ENVIRONMENT_VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
 _DISABLED_VALUES = ("false", "no", "none", "")
@@ -64,9 +66,6 @@ def locate_state(
     address = parse_address(memory)
     if not address:
         return _with_other_directories(StateLocation(StateFiles(_find_folder(memory, cluster), clock)), topology)
-    from .config_map import StateConfigMap  # most runs need no Kubernetes client
-    from .namespace import open_namespace, select_access
-
     first, *others = topology.source.parts
     alternatives = [
         (StateConfigMap(open_namespace(address, source), topology.name), f"the cluster of extra_sources[{index}]")

@@ -13,6 +13,7 @@ import struct
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
+lazy import ctypes  # some builds of Python lack it
 
 from ..._kubernetes.names import FIELD_MANAGER
 from .clock import ClockReading
@@ -95,16 +96,12 @@ def _was_created_after_saving(state: State, created: float, now: ClockReading) -
 
 @lru_cache(maxsize=1)
 def _load_c_library() -> Any:
-    import ctypes
-
     return ctypes.CDLL(None)
 
 
 def _read_birth_time(file: int) -> float | None:
     """Return when an open file was created, or None if Linux or the file system does not report that."""
     try:
-        import ctypes  # some builds of Python lack it
-
         result = ctypes.create_string_buffer(_STATX_SIZE)
         if _load_c_library().statx(file, b"", _AT_EMPTY_PATH, _STATX_BTIME, result):
             return None

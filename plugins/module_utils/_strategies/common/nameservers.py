@@ -15,15 +15,19 @@ import traceback
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import dns.exception
+lazy import dns.flags
+lazy import dns.message
+lazy import dns.query
+lazy import dns.rcode
+lazy from dns.message import Message
+lazy from dns.name import Name
 
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import Endpoint, try_parse_endpoint
 from ..._model.errors import DiscoveryError, MissingLibraryError, OptionError
-
-if TYPE_CHECKING:
-    from dns.message import Message
-    from dns.name import Name
 
 RESOLV_CONF = Path("/etc/resolv.conf")
 _MAX_BYTES = 65536
@@ -129,9 +133,6 @@ def query_nameserver(server: Nameserver, name: Name, rdtype: str, deadline: floa
     :param tcp: skip UDP.
     :raises NameserverError: no response to this query arrived in time, or only a truncated one.
     """
-    import dns.flags
-    import dns.message
-
     queries = [
         dns.message.make_query(name, rdtype, use_edns=0, payload=_UDP_PAYLOAD),
         dns.message.make_query(name, rdtype),
@@ -178,8 +179,6 @@ def _query_with_edns_fallback(
     :param queries: the query with EDNS and then without, or only the latter.
     :returns: the response, and the query that it answers.
     """
-    import dns.rcode
-
     response, query = transport(server, queries, deadline)
     if query is not queries[-1] and dns.rcode.to_text(response.rcode()) in _EDNS_REFUSALS:
         with contextlib.suppress(OSError, NameserverError):
@@ -219,10 +218,6 @@ def _query_over_udp(server: Nameserver, queries: Sequence[Message], deadline: fl
 
 def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: float) -> tuple[Message, Message]:
     """Receive one datagram, and return it with the query that it answers."""
-    import dns.flags
-    import dns.message
-    import dns.query
-
     sock.settimeout(timeout)
     size = len(sock.recv(_MAX_BYTES, socket.MSG_PEEK))
     sock.setblocking(False)
@@ -244,8 +239,6 @@ def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: 
 
 def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
     """Send a DNS query over TCP. If the server disconnects or sends a malformed response, retry without EDNS."""
-    import dns.query
-
     query, *fallback = queries
     try:
         with _translate_dns_errors():
@@ -260,9 +253,6 @@ def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: fl
 @contextlib.contextmanager
 def _translate_dns_errors() -> Generator[None]:
     """Turn each error of dnspython into a :class:`NameserverError` or an ``OSError``."""
-    import dns.exception
-    import dns.query
-
     try:
         yield
     except OSError:

@@ -15,7 +15,17 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
+
+lazy import dns.exception
+lazy import dns.flags
+lazy import dns.name
+lazy import dns.rcode
+lazy import dns.rdataclass
+lazy import dns.rdatatype
+lazy from dns.message import Message
+lazy from dns.name import Name
+lazy from dns.rrset import RRset
 
 from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
@@ -28,12 +38,6 @@ from .nameservers import (
     query_nameserver,
     require_dnspython,
 )
-
-if TYPE_CHECKING:
-    from dns.message import Message
-    from dns.name import Name
-    from dns.rrset import RRset
-
 
 _EXTENDED_ERROR = 15
 _STALE_CODES = (3, 19)
@@ -151,8 +155,6 @@ class QueryResult:
         :param answered: a record type that was queried earlier. The query goes to the nameserver that answered it.
         :returns: the record data; empty if there is no answer within a second or by the discovery's deadline.
         """
-        import dns.name
-
         deadline = min(self.deadline, time.monotonic() + _OPTIONAL_TIMEOUT)
         try:
             received = _query_following_cnames(
@@ -193,9 +195,6 @@ def query_records(
     :raises MissingLibraryError: dnspython is missing.
     """
     require_dnspython()
-    import dns.exception
-    import dns.name
-
     try:
         name = dns.name.from_text(query)
     except (dns.exception.DNSException, UnicodeError) as error:
@@ -272,8 +271,6 @@ def _query_servers(
 def _query_following_cnames(
     server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool
 ) -> DnsAnswerWithServerAndTime:
-    import dns.name
-
     ttls = []
     for _alias in range(_MAX_ALIASES):
         response = _query_and_reject_stale(server, name, rdtype, deadline, tcp)
@@ -324,9 +321,6 @@ def parse_dns_response(response: Message) -> RecordsAnswer | CnameTarget:
 
     :raises NameserverError: the response is an error, a referral or a CNAME loop, or has no question.
     """
-    import dns.rcode
-    import dns.rdatatype
-
     rcode = dns.rcode.to_text(response.rcode())
     if rcode != "NOERROR":
         text = f"{rcode}: {_RCODE_ADVICE.get(rcode, 'the server rejected the query')}"
@@ -362,9 +356,6 @@ def _negative_ttl(response: Message) -> int:
 
 def _select_rrsets(section: Sequence[RRset], rdtype: str, owner: Name | None = None) -> list[RRset]:
     """Return the RRsets of class IN that have this type and, if given, this owner name."""
-    import dns.rdataclass
-    import dns.rdatatype
-
     wanted = (dns.rdataclass.IN, dns.rdatatype.from_text(rdtype))
     return [rrset for rrset in section if (rrset.rdclass, rrset.rdtype) == wanted and owner in (None, rrset.name)]
 
@@ -381,8 +372,6 @@ def _is_referral(response: Message) -> bool:
 
     Such a referral does not prove that the name has no records.
     """
-    import dns.flags
-
     if response.flags & dns.flags.AA or _select_rrsets(response.authority, "SOA"):
         return False
     return not response.flags & dns.flags.RA or bool(_select_rrsets(response.authority, "NS"))
@@ -394,8 +383,6 @@ def _is_authoritative(response: Message) -> bool:
     The AA (authoritative) flag is not enough: CoreDNS also sets it on cached responses, along with the RA (recursion
     available) flag.
     """
-    import dns.flags
-
     return response.flags & (dns.flags.AA | dns.flags.RA) == dns.flags.AA
 
 

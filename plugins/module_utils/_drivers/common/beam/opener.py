@@ -33,6 +33,7 @@ from ..tls_config import load_tls
 from .cookie import load_cookie
 from .node_transports import Transport
 from .options import PORT_FORWARD
+lazy from .forwarded_transport import PortForwardTransport  # most runs need no Kubernetes client
 
 _QUOTE_COOKIE_HINT = (
     "the node rejected driver_config.cookie, which looks like a number or a boolean: quote it, since "
@@ -90,8 +91,6 @@ class ConnectionOpener:
         self.uses_tls = self._tls is not None
         self.transport = Transport()
         if self._config["transport"] == PORT_FORWARD:
-            from .forwarded_transport import PortForwardTransport  # most runs need no Kubernetes client
-
             self.transport = PortForwardTransport(topology.source)
 
     async def look_up_ports(self, nodes: Sequence[Node]) -> None:
