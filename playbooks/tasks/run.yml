@@ -20,11 +20,10 @@
       register: __playbook_run
 
     # A failed topology fails its host later, in the report. Ansible would skip the report if all hosts had failed here.
-    - name: Record the results
-      ansible.builtin.import_tasks:
-        file: >-
-          {{ 'record.yml' if (ansible_version.major, ansible_version.minor) >= (2, 21)
-             else 'record_with_diff.yml' if ansible_diff_mode else 'record_with_set_fact.yml' }}
+    # This task has no template, because Ansible would compile it again for each host.
+    - name: Show which topologies changed
+      selfheal.cluster.playbook_step:
+        step: record
 
 # Ending the play is much faster than skipping a task on each host.
 - name: Skip per-topology tasks if none are needed
@@ -37,11 +36,7 @@
     - name: Run the role for this topology
       ansible.builtin.include_role:
         name: selfheal.cluster.converge
-        tasks_from: "{{ __playbook_tasks }}"
-      # Without a loop, ansible-core 2.19 runs one host's tasks_from for all hosts.
-      loop: ["{{ __playbook_run.pending[inventory_hostname] | default('main' if __playbook_step == 'converge' else 'read') }}"]
-      loop_control:
-        loop_var: __playbook_tasks
+        tasks_from: "{{ __playbook_run.pending[inventory_hostname] | default('main' if __playbook_step == 'converge' else 'read') }}"
       vars:
         __converge_node: "{{ __playbook_node | default('') }}"
 

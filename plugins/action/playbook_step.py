@@ -8,8 +8,7 @@ import os
 from collections.abc import Mapping
 from typing import Any
 
-from ansible.plugins import action
-from ansible.plugins.action import ActionBase
+from ansible.plugins.action import ActionBase, VariableLayer
 
 from ..module_utils._io.awx_job import export_awx_launch
 from ..module_utils._model.errors import OptionError
@@ -72,13 +71,12 @@ class ActionModule(ActionBase):
         return {"changed": False, **self._run_step(self.validate_argument_spec(_SPEC)[1], task_vars or {})}
 
     def _record_result(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the current host's change, and set ``converge_result`` if ansible-core is 2.21 or newer."""
+        """Return the current host's change, and set ``converge_result``."""
         encoded = variables["__playbook_run"].get("topologies", {}).get(variables["inventory_hostname"], "{}")
         facts = {"converge_result": json.loads(encoded)}
-        if layers := getattr(action, "VariableLayer", None):
-            self.register_host_variables(facts, layers.EPHEMERAL_FACT)
-            self.register_host_variables({}, layers.CACHEABLE_FACT)  # keeps the result out of the fact cache
-        return {**self._describe_change(facts["converge_result"]), **({"ansible_facts": facts} if layers else {})}
+        self.register_host_variables(facts, VariableLayer.EPHEMERAL_FACT)
+        self.register_host_variables({}, VariableLayer.CACHEABLE_FACT)  # keeps the result out of the fact cache
+        return {**self._describe_change(facts["converge_result"]), "ansible_facts": facts}
 
     def _describe_change(self, result: Mapping[str, Any]) -> dict[str, Any]:
         has_diff = self._task.diff and "diff" in result
@@ -141,7 +139,6 @@ class ActionModule(ActionBase):
         ]
         return {
             "topologies": {host: _encode_result(one) for host, one in fleet.results.items()},
-            "changed_topologies": [host for host, one in fleet.results.items() if one.get("changed")],
             "pending": fleet.pending,
             # Return the statistics here too: the report task fails if all topologies failed, and Ansible takes no
             # statistics from a failed task.

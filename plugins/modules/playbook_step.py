@@ -15,7 +15,7 @@ options:
   step:
     description:
       - V(converge) and V(read) run all topologies of the play concurrently.
-      - V(record) reports the change of the current host. Since ansible-core 2.21, it also sets C(converge_result).
+      - V(record) reports the change of the current host, and sets C(converge_result).
       - V(stats) adds the outcome of the current host to Ansible's custom statistics.
       - V(removals) adds the members that a person may remove to those statistics, and fails if there are none.
       - V(table) and V(check) print C(converge_result) and C(converge_failure) of all topologies on the first host of
@@ -95,12 +95,6 @@ topologies:
   returned: for V(converge) and V(read)
   type: dict
   sample: {chat: '{"changed": false, "verdict": "whole"}'}
-changed_topologies:
-  description: The hosts whose result reports a change.
-  returned: for V(converge) and V(read)
-  type: list
-  elements: str
-  sample: [chat]
 events:
   description: The events, each with C(address) and C(host).
   returned: for V(begin_hooks)

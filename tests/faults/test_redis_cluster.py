@@ -18,7 +18,6 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import connection
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed
 
 from tests.faults.scene import Row, last_message, refusal_reasons, run_with_broken_source
 from tests.harness.erlang.clusters import run_once
@@ -187,7 +186,7 @@ def test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key(rows: list
         if len(results) == len(hit) and words and any(words[0] in command[:4] for command in commands):
             hit.append(words.pop(0))
             if fault == "silence":
-                raise DeadlinePassed
+                raise TimeoutError
             return [b"\x00garbage" for _reply in replies]
         return replies
 

@@ -41,7 +41,7 @@ class CertificateAuthority:
         """Create the CA in ``directory``.
 
         :param key_identifiers: False omits them, in violation of RFC 5280, as the self-made CAs of many clusters do.
-        :param key_usage: False omits the extension, without which Python 3.13 rejects a CA.
+        :param key_usage: False omits the extension, without which Python rejects a CA.
         """
         self.directory = directory
         self._key_identifiers = key_identifiers

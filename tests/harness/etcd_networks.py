@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Host names and separate networks for real etcd members. Pass ``configure`` to :func:`~tests.harness.etcd.etcds`."""
 
-import ctypes
 import os
 import socket
 from collections.abc import Generator
@@ -16,7 +15,6 @@ import pytest
 from tests.harness.erlang.hosts import Network, network
 from tests.harness.etcd import Member
 
-_CLONE_NEWNET = 0x40000000
 _MOUNT = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/nsswitch.conf && shift 2 && exec "$@"'
 
 
@@ -104,12 +102,6 @@ def routed(count: int) -> Generator[Routed]:
     """Create ``count`` hosts. It needs root. Threads that this thread starts meanwhile are on the router too."""
     with network(count) as net, ExitStack() as stack:
         own, inner = (stack.enter_context(open(f"/proc/{pid}/ns/net")) for pid in ("thread-self", net.router.pid))
-        _enter(inner.fileno())
-        stack.callback(_enter, own.fileno())
+        os.setns(inner.fileno())
+        stack.callback(os.setns, own.fileno())
         yield Routed(net)
-
-
-def _enter(namespace: int) -> None:
-    """Move this thread into a network namespace. Python 3.11 has no ``os.setns``."""
-    if ctypes.CDLL(None, use_errno=True).setns(namespace, _CLONE_NEWNET):
-        raise OSError(ctypes.get_errno(), f"cannot enter a network namespace: {os.strerror(ctypes.get_errno())}")

@@ -3,10 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The root of the checkout, the collections path that links to it, and a helper that hides an installed library."""
 
+import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 COLLECTIONS = ROOT / ".build" / "collections"
+BASE_PYTHON = Path(sys.executable).resolve()
+"""Python outside the virtual environment. With this interpreter, a task runs as an ordinary module."""
 
 
 def without_library(directory: Path, package: str) -> str:

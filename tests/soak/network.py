@@ -6,14 +6,12 @@
 The soak itself runs in the namespace of the bridge, so no partition affects its client or its checks.
 """
 
-import ctypes
 import os
 import subprocess
 from collections.abc import Iterable
 
 BRIDGE_ADDRESS = "10.77.0.1"
 CONTROLLER = "controller"
-_CLONE_NEWNET = 0x40000000
 _FIRST_EPHEMERAL_PORT = 32768
 
 
@@ -28,10 +26,9 @@ def command_on(host: str) -> list[str]:
 
 
 def enter(host: str) -> None:
-    """Move the calling thread into the network namespace of a host. Python 3.11 has no ``os.setns``."""
+    """Move the calling thread into the network namespace of a host."""
     with open(f"/run/netns/{host}") as namespace:
-        if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), _CLONE_NEWNET):
-            raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+        os.setns(namespace, os.CLONE_NEWNET)
 
 
 class Network:

@@ -7,10 +7,10 @@ import math
 import re
 from collections.abc import Iterable
 from contextlib import suppress
-from datetime import UTC, datetime, tzinfo
+from datetime import UTC, datetime
 from itertools import groupby
 from typing import Any
-lazy from zoneinfo import ZoneInfo  # Python 3.8 lacks it
+lazy from zoneinfo import ZoneInfo
 
 from .._model.endpoints import rejoin_split_passwords
 from .._model.errors import OptionError
@@ -72,16 +72,11 @@ def parse_time(option: str, value: str) -> float:
     :raises OptionError: the value is not such a time. Forms such as ``01/02/2027`` and ``IST`` are ambiguous.
     """
     if match := _TIME.fullmatch(" ".join(value.split())):
-        with suppress(ValueError, LookupError, OSError, ImportError):
-            zone = _time_zone(match["offset"], match["zone"])
+        with suppress(ValueError, LookupError, OSError):
+            offset, name = match.group("offset", "zone")
+            zone = ZoneInfo(name) if name else datetime.strptime(offset, "%z").tzinfo if offset else UTC
             return datetime.fromisoformat(match["local"]).replace(tzinfo=zone).timestamp()
     raise OptionError(option, f"{value!r} is not a time: {_TIME_HINT}")
-
-
-def _time_zone(offset: str | None, name: str | None) -> tzinfo | None:
-    if not name:
-        return datetime.strptime(offset, "%z").tzinfo if offset else UTC
-    return ZoneInfo(name)
 
 
 def split_list_items(values: Iterable[Any], at_blanks: bool = True) -> list[Any]:

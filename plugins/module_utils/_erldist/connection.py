@@ -10,12 +10,11 @@ from typing import Any, cast
 
 from .._io.net import (
     Address,
-    DeadlinePassed,
     Dial,
-    await_with_deadline,
     build_connect_error,
     open_tcp_socket,
     parse_ip_literal,
+    reply_by,
     resolve_host,
     split_deadline_among_addresses,
 )
@@ -160,15 +159,16 @@ class NodeConnection(asyncio.Protocol):
     ) -> None:
         try:
             sock = await dial(target, port, deadline)
-        except (OSError, DeadlinePassed) as error:
+        except OSError as error:
             subject = f"{self._where} did not accept the connection"
             failure = build_connect_error(NodeUnreachable, subject, error, is_host_up)
             failure.is_down = failure.finding.code == Code.PORT_CLOSED
             raise failure from None
         try:
             await self._loop.create_connection(lambda: self, sock=sock)
-            await await_with_deadline(deadline, self._ready)
-        except DeadlinePassed:
+            async with reply_by(deadline):
+                await self._ready
+        except TimeoutError:
             self._abort_with_error(self._handshake_timeout_error(timeout))
             raise cast(UnreachableError, self._close_reason) from None
         except BaseException:
@@ -213,8 +213,9 @@ class NodeConnection(asyncio.Protocol):
     async def _wait_for_results(self, batch: CallBatch, calls: PendingCalls, timeout: float) -> list[CallResult]:
         received_before = self._bytes_received
         try:
-            return list(await await_with_deadline(self._loop.time() + timeout, batch.future))
-        except DeadlinePassed:
+            async with reply_by(self._loop.time() + timeout):
+                return list(await batch.future)
+        except TimeoutError:
             texts = ", ".join(call.text for call in batch.calls)
             raise self._timeout_error(f"answer {texts}", timeout, received_before) from None
         finally:
@@ -386,5 +387,5 @@ async def _check_still_listening(name: str, dial: Dial, target: Address, port: i
         (await dial(target, port, deadline)).close()
     except ConnectionRefusedError:
         raise ConnectionLost(evidence=f"{name} stopped during the handshake") from None
-    except OSError, DeadlinePassed, UnreachableError:
+    except OSError, UnreachableError:
         return

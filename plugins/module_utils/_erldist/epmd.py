@@ -9,11 +9,10 @@ from collections.abc import Callable, Sequence
 
 from .._io.net import (
     Address,
-    DeadlinePassed,
     Dial,
-    await_with_deadline,
     build_connect_error,
     open_tcp_socket,
+    reply_by,
     resolve_host,
     split_deadline_among_addresses,
 )
@@ -166,27 +165,28 @@ async def _query_epmd(
     """Send a request to epmd, and read until ``is_complete`` returns True or epmd closes the connection."""
     try:
         sock = await dial(address, epmd_port, deadline)
-    except (OSError, DeadlinePassed) as error:
+    except OSError as error:
         failure = build_connect_error(EpmdUnreachable, f"cannot connect to {where}", error)
         failure.is_down = failure.finding.code == Code.PORT_CLOSED
         raise failure from None
     loop, response = asyncio.get_running_loop(), b""
     try:
-        await await_with_deadline(deadline, loop.sock_sendall(sock, request))
-        while data := await await_with_deadline(deadline, loop.sock_recv(sock, 65536)):
-            response += data
-            if len(response) > limit or (is_complete and is_complete(response)):
-                break
+        async with reply_by(deadline):
+            await loop.sock_sendall(sock, request)
+            while data := await loop.sock_recv(sock, 65536):
+                response += data
+                if len(response) > limit or (is_complete and is_complete(response)):
+                    break
         return response
-    except OSError as error:
-        raise EpmdUnreachable(
-            evidence=f"{where} dropped the connection: {error.strerror or error}", code=Code.CONNECTION_LOST
-        ) from None
-    except DeadlinePassed:
+    except TimeoutError:
         raise EpmdUnreachable(
             evidence=f"{where} accepted the connection but did not respond in time",
             code=Code.UNRESPONSIVE,
             silent=not response,
+        ) from None
+    except OSError as error:
+        raise EpmdUnreachable(
+            evidence=f"{where} dropped the connection: {error.strerror or error}", code=Code.CONNECTION_LOST
         ) from None
     finally:
         sock.close()

@@ -14,9 +14,7 @@ import hmac
 import os
 import random
 import struct
-import sys
 from time import monotonic
-from typing import Any
 
 from .._model.errors import UnreachableError
 from .errors import ConnectionLost, CookieRejected, HandshakeRefused, NameInUse, ProtocolError, WrongNode
@@ -51,9 +49,6 @@ _OWN_HOST = "127.0.0.1"
 _OWN_BASENAME = "remsh-selfheal"
 _OWN_NAMES = 1000
 """How many names the driver uses. A member keeps each of them as an atom."""
-
-# The protocol requires MD5. In FIPS mode, Python provides MD5 only with this flag.
-_NOT_FOR_SECURITY: dict[str, Any] = {"usedforsecurity": False} if sys.version_info >= (3, 9) else {}
 
 
 def draw_own_names(count: int) -> list[str]:
@@ -173,7 +168,8 @@ class Handshake:
         return len(payload).to_bytes(self.length_bytes, "big") + payload
 
     def _challenge_digest(self, challenge: int) -> bytes:
-        return hashlib.md5(self._cookie + b"%d" % challenge, **_NOT_FOR_SECURITY).digest()  # noqa: S324
+        # The protocol requires MD5. In FIPS mode, Python provides MD5 only with this flag.
+        return hashlib.md5(self._cookie + b"%d" % challenge, usedforsecurity=False).digest()
 
     def _cookie_rejected_error(self) -> CookieRejected:
         return CookieRejected(

@@ -18,8 +18,6 @@ from typing import Any
 
 from .threads import WorkerThread
 
-TIMEOUT_ERRORS = (TimeoutError, socket.timeout)
-"""These are two classes before Python 3.10."""
 KEEPALIVE = {"TCP_KEEPIDLE": 30, "TCP_KEEPINTVL": 10, "TCP_KEEPCNT": 3}
 """Settings that detect a dead peer within a minute and stop middleboxes from dropping idle connections."""
 _CHUNK_BYTES = 1024 * 1024

@@ -10,18 +10,14 @@ import asyncio
 import errno
 import os
 import socket
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Sequence
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from typing import Any
 
 from .._model.errors import UnreachableError
 from .._model.findings import Code
 from .._model.stages import explain_network_failure
 from .threads import to_thread
-
-
-class DeadlinePassed(Exception):
-    """The deadline passed before the operation finished."""
 
 
 @dataclass(frozen=True)
@@ -36,22 +32,19 @@ class Address:
         return f"[{self.ip}]:{port}" if self.family == socket.AF_INET6 else f"{self.ip}:{port}"
 
 
-async def await_with_deadline(deadline: float, work: Awaitable[Any]) -> Any:
-    """Await ``work`` and return its result; at the deadline, cancel it and raise DeadlinePassed.
+@asynccontextmanager
+async def reply_by(deadline: float) -> AsyncGenerator[None]:
+    """Like ``asyncio.timeout_at``, but accept a reply that arrived while the event loop was held up.
 
-    Unlike ``asyncio.wait_for``, this never loses a cancellation, and does not mistake a TimeoutError raised by ``work``
-    for its own timeout.
+    The reply and the timer are then due together. ``timeout_at`` would drop the reply, and a busy controller would
+    report healthy members as unresponsive.
     """
-    future = asyncio.ensure_future(work)
-    try:
-        if not future.done():
-            await asyncio.wait([future], timeout=deadline - asyncio.get_running_loop().time())
-        if not future.done():
-            raise DeadlinePassed
-        return future.result()
-    finally:
-        if future.cancel():
-            await asyncio.wait([future])  # the loop has to release a socket before the caller closes it
+    async with asyncio.timeout(None) as timeout:
+        timer = asyncio.get_running_loop().call_at(deadline, timeout.reschedule, deadline)
+        try:
+            yield
+        finally:
+            timer.cancel()
 
 
 async def resolve_host(host: str, deadline: float, error: type[UnreachableError]) -> list[Address]:
@@ -64,8 +57,9 @@ async def resolve_host(host: str, deadline: float, error: type[UnreachableError]
     if address:
         return [address]
     try:
-        return list(await await_with_deadline(deadline, to_thread(lambda: _resolve_blocking(host))))
-    except DeadlinePassed:
+        async with reply_by(deadline):
+            return await to_thread(lambda: _resolve_blocking(host))
+    except TimeoutError:
         raise error(evidence=f"host {host!r}: DNS resolution timed out", code=Code.NAME_NOT_RESOLVED) from None
     except OSError as failure:
         evidence = f"host {host!r} does not resolve to an IP address: {failure.strerror or failure}"
@@ -91,7 +85,7 @@ def classify_connect_error(error: Exception) -> Code:
     """Return the code of the finding for an error that occurred while a TCP connection was opened."""
     if isinstance(error, (socket.gaierror, UnicodeError)):
         return Code.NAME_NOT_RESOLVED
-    if isinstance(error, (DeadlinePassed, TimeoutError, socket.timeout)):
+    if isinstance(error, TimeoutError):
         return Code.CONNECT_TIMEOUT
     if isinstance(error, ConnectionRefusedError):
         return Code.PORT_CLOSED
@@ -156,15 +150,15 @@ type Dial = Callable[[Address, int, float], Awaitable[socket.socket]]
 async def open_tcp_socket(address: Address, port: int, deadline: float) -> socket.socket:
     """Open a TCP connection and return its non-blocking socket.
 
-    :raises OSError: the connection failed.
-    :raises DeadlinePassed: the connection attempt timed out.
+    :raises OSError: the connection failed or timed out.
     """
     sock = socket.socket(address.family, socket.SOCK_STREAM)
     try:
         sock.setblocking(False)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         sockaddr = (address.ip, port, *address.flow_and_scope)
-        await await_with_deadline(deadline, asyncio.get_running_loop().sock_connect(sock, sockaddr))
+        async with reply_by(deadline):
+            await asyncio.get_running_loop().sock_connect(sock, sockaddr)
     except BaseException as error:
         sock.close()
         if isinstance(error, OSError) and error.errno:  # asyncio's message names the address, not the cause

@@ -7,11 +7,11 @@ import asyncio
 import contextlib
 import socket
 import ssl
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import NamedTuple
 
 from .._model.findings import Code
-from .net import DeadlinePassed, await_with_deadline, classify_connect_error, open_tcp_socket, parse_ip_literal
+from .net import classify_connect_error, open_tcp_socket, parse_ip_literal, reply_by
 from .text import make_printable
 
 _TIMEOUT = 1.0
@@ -49,12 +49,13 @@ async def probe_port(ip: str, port: int, with_handshake: bool) -> PortProbe:
         return PortProbe(Code.UNREACHABLE)
     try:
         sock = await open_tcp_socket(address, port, now() + _TIMEOUT)
-    except (OSError, DeadlinePassed) as error:
+    except OSError as error:
         return PortProbe(classify_connect_error(error))
     received, der = bytearray(), None
-    with sock, contextlib.suppress(OSError, DeadlinePassed):
+    with sock, contextlib.suppress(OSError):
         if with_handshake:
-            der = await await_with_deadline(now() + _TIMEOUT, _shake_hands(sock, received))
+            async with reply_by(now() + _TIMEOUT):
+                der = await _shake_hands(sock, received)
     is_tls = received[0] in (_ALERT, _HANDSHAKE) if received else None
     return PortProbe(None, is_tls, _parse_certificate(der or _find_plain_certificate(bytes(received))))
 
@@ -109,6 +110,5 @@ def _parse_certificate(der: bytes) -> Certificate | None:
         getattr(extensions.get(x509.AuthorityKeyIdentifier), "key_identifier", None),
         is_self_signed,
         tuple(make_printable(str(one.value)) for one in names if isinstance(one, (x509.DNSName, x509.IPAddress))),
-        # not_valid_after_utc is new in cryptography 42.
-        getattr(found, "not_valid_after_utc", None) or found.not_valid_after.replace(tzinfo=UTC),
+        found.not_valid_after_utc,
     )

@@ -3,25 +3,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Masks secrets in a module's results, files and messages.
 
-Ansible's own masking is not enough: from ansible-core 2.22, it covers printed output but not a registered result
-or a file that the collection writes.
+Ansible's own masking is not enough: it covers printed output but not a registered result or a file that
+the collection writes.
 """
 
 import re
 from collections.abc import Collection, Mapping
 from typing import Any
 
-try:
-    from ansible.module_utils import secrets as _ansible_secrets  # type: ignore[attr-defined, unused-ignore]
-except ImportError:  # ansible-core tracks secrets from 2.22
-    _ansible_secrets = None  # type: ignore[assignment, unused-ignore]
+from ansible.module_utils.secrets import mask_secrets
 
 MASK = "********"
 
 
 def mask_tracked_secrets(text: str) -> str:
     """Mask the secrets that Ansible tracks, such as Vault values, whichever option or program they came through."""
-    return str(_ansible_secrets.mask_secrets(text, mask_placeholder=MASK)) if _ansible_secrets else text
+    return mask_secrets(text, mask_placeholder=MASK)
 
 
 def mask(value: Any, secrets: Collection[str]) -> Any:

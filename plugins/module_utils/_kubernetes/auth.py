@@ -25,7 +25,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
-lazy from urllib3 import HTTPResponse
+lazy from urllib3 import HTTPHeaderDict
 
 from .._model.errors import OptionError
 from .api_timeout import TIMEOUT_NAME
@@ -97,11 +97,9 @@ class ApiConnection:
         """Whether requests use HTTP basic authentication."""
         return dict(self.headers).get("authorization", "").lower().startswith("basic ")
 
-    def headers_for_urllib3(self) -> Any:
-        """Return the headers as an HTTPHeaderDict, which allows repeated names."""
-        headers = HTTPResponse().headers  # urllib3 1 does not export the class
-        headers.extend(self.headers)
-        return headers
+    def headers_for_urllib3(self) -> HTTPHeaderDict:
+        """Return the headers in a form that allows repeated names."""
+        return HTTPHeaderDict(self.headers)
 
     def namespaces(self, config: Mapping[str, Any]) -> list[str]:
         """Return the namespaces in which to discover the topology's nodes."""

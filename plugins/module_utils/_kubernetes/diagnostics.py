@@ -100,14 +100,11 @@ def read_certificate(path: str) -> tuple[str, datetime, datetime]:
         pem = file.read(_MAX_CERTIFICATE_BYTES)
     try:
         certificate = x509.load_pem_x509_certificate(pem)
-    except (x509.InvalidVersion, TypeError) as error:  # TypeError: cryptography before 3.1 needs a backend
+    except x509.InvalidVersion as error:
         raise ValueError(error) from error
     names = [attribute.rfc4514_string() for attribute in certificate.subject]
     subject = ", ".join(name for kind in ("CN=", "O=", "OU=") for name in names if name.startswith(kind))
-    if hasattr(certificate, "not_valid_after_utc"):  # new in cryptography 42
-        return subject, certificate.not_valid_before_utc, certificate.not_valid_after_utc
-    begins, ends = certificate.not_valid_before, certificate.not_valid_after
-    return subject, begins.replace(tzinfo=UTC), ends.replace(tzinfo=UTC)
+    return subject, certificate.not_valid_before_utc, certificate.not_valid_after_utc
 
 
 def not_found_advice(connection: ApiConnection) -> str:

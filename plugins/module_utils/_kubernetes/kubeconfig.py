@@ -93,9 +93,7 @@ def client_configuration() -> Any:
     except ImportError:
         raise MissingLibraryError("kubernetes", traceback.format_exc()) from None
     # Calling the class directly would copy the process-wide default, if other code has set one.
-    configuration = type.__call__(Configuration)
-    configuration.tls_server_name = None  # old clients lack this attribute
-    return configuration
+    return type.__call__(Configuration)
 
 
 def _validated_proxy_url(cluster: Mapping[str, Any]) -> str:

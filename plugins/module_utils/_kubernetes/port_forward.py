@@ -28,7 +28,7 @@ lazy from websockets.asyncio.client import ClientConnection, connect
 lazy from websockets.exceptions import ConnectionClosed, InvalidHandshake, InvalidProxy, InvalidStatus
 lazy from websockets.typing import Subprotocol
 
-from .._io.net import Address, DeadlinePassed, open_tcp_socket, resolve_host, split_deadline_among_addresses
+from .._io.net import Address, open_tcp_socket, resolve_host, split_deadline_among_addresses
 from .._io.text import truncate_to_one_line
 from .._io.threads import to_thread
 from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
@@ -101,7 +101,7 @@ class ApiServer:
         host, is_gone = self.connection.host, False
         try:
             return await asyncio.wait_for(self._connect_websocket(pod, port, deadline), _time_left(deadline))
-        except TimeoutError, DeadlinePassed:
+        except TimeoutError:
             problem = f"{host} did not respond in time"
         except InvalidStatus as error:
             if error.response.status_code == 401:
@@ -155,7 +155,7 @@ class ApiServer:
         for address, address_deadline in split_deadline_among_addresses(self.addresses, deadline):
             try:
                 return await open_tcp_socket(address, port, address_deadline)
-            except (OSError, DeadlinePassed) as error:
+            except OSError as error:
                 failure = error
         raise failure
 
@@ -235,7 +235,7 @@ class PortForward:
         except BaseException as error:
             websocket.transport.abort()
             what, host = f"port-forward to {pod}", server.connection.host
-            if isinstance(error, asyncio.TimeoutError):
+            if isinstance(error, TimeoutError):
                 raise PortForwardError(f"{host} opened the WebSocket but sent no data in time", evidence=what) from None
             if isinstance(error, _NotAPortForwardError):
                 raise PortForwardError(

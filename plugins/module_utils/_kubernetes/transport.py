@@ -53,11 +53,10 @@ def create_tls_context(configuration: Any, names: OptionNames) -> ssl.SSLContext
     """
     verified = configuration.verify_ssl
     context: ssl.SSLContext = ssl_.create_urllib3_context(cert_reqs=ssl.CERT_REQUIRED if verified else ssl.CERT_NONE)
-    # Verify what kubectl verifies: the chain, its dates and the host name. On Python 3.13, urllib3 also enforces strict
-    # RFC 5280, which rejects the self-made CAs of many clusters because they have no key identifiers.
+    # Verify what kubectl verifies: the chain, its dates and the host name. urllib3 also enforces strict RFC 5280,
+    # which rejects the self-made CAs of many clusters because they have no key identifiers.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    # Trust a configured certificate even if it is not self-signed. Python names this flag from 3.10 on.
-    context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # trust a configured CA even if it is not self-signed
     try:
         _load_ca_certificates(context, configuration)
     except (OSError, ValueError) as error:
@@ -75,7 +74,7 @@ def create_tls_context(configuration: Any, names: OptionNames) -> ssl.SSLContext
 def hash_tls_settings(configuration: Any) -> bytes:
     """Hash all TLS settings. Certificate files are hashed by content, because they are renewed in place."""
     files = (configuration.ssl_ca_cert, configuration.cert_file, configuration.key_file)
-    settings = (configuration.verify_ssl, configuration.tls_server_name, getattr(configuration, "ca_cert_data", None))
+    settings = (configuration.verify_ssl, configuration.tls_server_name, configuration.ca_cert_data)
     return sha256(repr((*settings, *map(_file_content, files))).encode()).digest()
 
 
@@ -90,7 +89,7 @@ def _file_content(path: str | None) -> object:
 
 
 def _load_ca_certificates(context: ssl.SSLContext, configuration: Any) -> None:
-    data = getattr(configuration, "ca_cert_data", None)
+    data = configuration.ca_cert_data
     if configuration.ssl_ca_cert or data:
         context.load_verify_locations(cafile=configuration.ssl_ca_cert, cadata=data)
     elif configuration.verify_ssl:

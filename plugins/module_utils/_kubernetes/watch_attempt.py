@@ -12,7 +12,7 @@ https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection
 import http.client
 import random
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 lazy import urllib3
@@ -140,7 +140,7 @@ class WatchAttempt:
         decoder = WatchDecoder()
         what = f"{self._listing.describe('watch')}: {connection.host}"
         try:
-            for data in _read_chunks(response):
+            while data := response.read1(_CHUNK_BYTES):
                 for event in decoder.decode_chunk(data):
                     self._handle_event(connection, event)
         except InvalidStreamError as error:
@@ -171,11 +171,3 @@ class WatchAttempt:
             f"{self._listing.describe('watch')}: {connection.host} did not close the watch at its timeout, so the"
             " connection is presumed dead"
         )
-
-
-def _read_chunks(response: Any) -> Iterable[bytes]:
-    """Yield the bytes of a response as soon as they arrive."""
-    if hasattr(response, "read1"):
-        return iter(lambda: response.read1(_CHUNK_BYTES), b"")
-    # urllib3 before 2.2 waits for the requested size, or for the end of a chunk.
-    return map(bytes, response.stream(_CHUNK_BYTES if response.chunked else 1, decode_content=False))

@@ -1,9 +1,8 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses, normalises and compares IP addresses, with the same result on every release of Python."""
+"""Parses, normalises and compares IP addresses."""
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import IPv4Address, IPv6Address, IPv6Network
 from typing import Any
@@ -18,8 +17,6 @@ _PREFIX_LENGTHS = (32, 40, 48, 56, 64, 96)
 # RFC 7050: the addresses from which a DNS64 resolver synthesises the AAAA records of ipv4only.arpa.
 _IPV4_ONLY = (IPv4Address("192.0.0.170"), IPv4Address("192.0.0.171"))
 _BROADCAST = IPv4Address("255.255.255.255")
-# Some releases of ipaddress accept a zone, and others a leading zero, which the C library reads as octal.
-_ZONE_OR_LEADING_ZERO = re.compile(r"%|\.0[0-9]|(?:^|:)0[0-9]+\.")
 
 
 def parse_ip(text: str) -> IpAddress:
@@ -27,23 +24,15 @@ def parse_ip(text: str) -> IpAddress:
 
     :raises ValueError: the text is not an address, or has a zone.
     """
-    if _ZONE_OR_LEADING_ZERO.search(text):
+    if "%" in text:
         raise ValueError(f"{text!r} is not an IP address")
     return IPv6Address(text) if ":" in text else IPv4Address(text)
-
-
-def format_address(ip: IpAddress) -> str:
-    """Format an IP address in canonical form (RFC 5952).
-
-    An IPv4-mapped address is written as ``::ffff:10.0.0.1``, which ``ipaddress`` does only from Python 3.13.
-    """
-    return f"::ffff:{ip.ipv4_mapped}" if isinstance(ip, IPv6Address) and ip.ipv4_mapped else str(ip)
 
 
 def canonical_ip(text: Any) -> str | None:
     """Return the canonical text of an address, or None if the value is not an address or has a zone."""
     try:
-        return format_address(parse_ip(text)) if isinstance(text, str) else None
+        return str(parse_ip(text)) if isinstance(text, str) else None
     except ValueError:
         return None
 

@@ -54,7 +54,7 @@ def parse_endpoint(text: str) -> Endpoint:
         raise ValueError("has a scheme other than http and https")
     if parts.path not in ("", "/" if parts.scheme else "") or "?" in text or "#" in text:
         raise ValueError("has a path, a query or a fragment")
-    # urlsplit drops white space and, in older releases, text beside brackets. Its hostname is in lower case.
+    # urlsplit drops white space, and its hostname is in lower case.
     host = parts.netloc.lstrip("[")[: len(parts.hostname or "")]
     before, _host, after = parts.netloc.partition(f"[{host}]" if _is_ipv6(host) else host or " ")
     if parts.netloc.count(":") > 1 and "[" not in text:

@@ -11,7 +11,6 @@ from typing import Any
 from .._model.addresses import (
     IpAddress,
     embedded_ipv4,
-    format_address,
     nat64_prefixes,
     parse_ip,
     possible_embedded_ipv4,
@@ -76,9 +75,9 @@ def nodes_from_addresses(
         ips = [ip for ip in ips if ip not in problems]
     nodes = []
     for ip in _drop_nat64_duplicates(ips, prefixes):
-        text = format_address(ip)
+        text = str(ip)
         nodes.append(Node(build_node_name("DNS", basename, text), text))
-    return nodes, [f"DNS record {format_address(ip)}: {problem}" for ip, problem in problems.items()]
+    return nodes, [f"DNS record {ip}: {problem}" for ip, problem in problems.items()]
 
 
 def _drop_nat64_duplicates(ips: Sequence[IpAddress], prefixes: Prefixes) -> Sequence[IpAddress]:

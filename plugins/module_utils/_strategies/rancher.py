@@ -16,8 +16,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
-from .._model.addresses import format_address, parse_ip, why_address_is_unusable
+from .._io.http import HttpChannel, read_body
+from .._model.addresses import parse_ip, why_address_is_unusable
 from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError
 from .._model.limits import is_too_long
@@ -77,7 +77,7 @@ def _fetch_body(url: str, timeout: float) -> bytes:
     try:
         with contextlib.closing(HttpChannel()) as channel:
             return channel.run(timeout, lambda: _request(channel, url, timeout))
-    except TIMEOUT_ERRORS:
+    except TimeoutError:
         raise DiscoveryError(f"no complete response within {timeout:g} s (config.timeout)") from None
     except http.client.IncompleteRead:
         raise DiscoveryError("the response is truncated") from None
@@ -193,7 +193,7 @@ def _node_from_container(basename: str | None, container: Mapping[str, Any]) -> 
         ip = parse_ip(ips[0])
     except ValueError:
         raise _UnusableContainer(f"{subject}: {ips[0][:80]!r} is not an address") from None
-    address = format_address(ip)
+    address = str(ip)
     problem = why_address_is_unusable(ip)
     if problem:
         raise _UnusableContainer(f"{subject}: {address}: {problem}")

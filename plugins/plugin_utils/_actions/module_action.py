@@ -239,7 +239,7 @@ class ModuleAction(ActionBase):
                 if is_reported and (warnings := warnings_beside_report(topology, result, result.pop("warnings", ()))):
                     result["warnings"] = warnings
                 return result
-        if is_reported:  # ansible-core 2.21 takes the warnings of a module before they could be filtered here
+        if is_reported:  # Ansible takes the warnings of a module before they could be filtered here
             self._task.environment = [*(self._task.environment or ()), {REPORTED_VARIABLE: "1"}]
         health = self._reporter.running_module() if self._reporter else nullcontext()
         with health, events(), stop_module_on_interrupt():

@@ -58,6 +58,7 @@ class Dispatcher:
         self._observer = LoopObserver()
         self._queue: EventQueue | None = None
         self._unsaved = UnsavedTroubleQueue(name_holder(os.getpid()), hook.timeout)
+        self._thread = threading.Thread(target=self._run, daemon=True)
         self._woken = threading.Event()
         self._deadline = math.inf
         self._has_work = self._has_left_events = False
@@ -65,8 +66,6 @@ class Dispatcher:
 
     def start(self, observer: LoopObserver | None) -> None:
         self._observer = observer or self._observer
-        # Python 3.11 takes a thread that was created before the runner's fork for one that has ended.
-        self._thread = threading.Thread(target=self._run, daemon=True)
         try:
             self._thread.start()
         except RuntimeError as error:

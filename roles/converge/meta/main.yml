@@ -6,7 +6,7 @@ galaxy_info:
   author: The selfheal.cluster maintainers
   description: Connect missing nodes to a cluster and prune members that no longer belong
   license: GPL-3.0-or-later
-  min_ansible_version: "2.19"
+  min_ansible_version: "2.22"
   platforms:
     - name: GenericLinux
       versions: [all]

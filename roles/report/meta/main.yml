@@ -6,7 +6,7 @@ galaxy_info:
   author: The selfheal.cluster maintainers
   description: Show clusters on an HTML page, and as Prometheus metrics
   license: GPL-3.0-or-later
-  min_ansible_version: "2.19"
+  min_ansible_version: "2.22"
   platforms:
     - name: GenericLinux
       versions: [all]

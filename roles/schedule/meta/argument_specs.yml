@@ -378,7 +378,7 @@ argument_specs:
         elements: str
         default: [Ansible Galaxy]
       schedule_awx_image:
-        description: The image of the execution environment, with ansible-core 2.19 or newer. Required with the backend C(awx).
+        description: The image of the execution environment, with Python 3.15 and ansible-core 2.22. Required with the backend C(awx).
         type: str
         default: ""
       schedule_awx_image_pull:

@@ -49,7 +49,7 @@ def test_a_vaulted_secret_stays_encrypted(ansible: Ansible, tmp_path: Path) -> N
     )
     file = write(tmp_path, topologies)
     assert SECRET not in ansible.run("ansible-inventory", "--list", "-i", str(file)).ok().output
-    # ansible-core 2.22 redacts a decrypted value in all output.
+    # Ansible redacts a decrypted value in all output.
     assert evaluate(ansible, file, "chat", "topology_driver_config.cookie | reverse") == SECRET[::-1]
 
 

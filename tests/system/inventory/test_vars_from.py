@@ -9,7 +9,6 @@ import sys
 import textwrap
 from collections.abc import Generator, Iterator, Mapping
 from contextlib import contextmanager
-from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -124,7 +123,6 @@ def as_pod(ansible: Ansible, account: Path) -> Generator[list[str]]:
         yield sink.bodies
 
 
-@pytest.mark.skipif(not find_spec("ansible.module_utils.secrets"), reason="this ansible-core does not track secrets")
 @pytest.mark.parametrize("together", [True, False])
 def test_vault_value_that_a_command_repeats_reaches_no_output(ansible: Ansible, tmp_path: Path, together: bool) -> None:
     topology = {

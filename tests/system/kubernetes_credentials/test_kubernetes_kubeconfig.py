@@ -118,7 +118,7 @@ def legacy_ca_api() -> Iterator[KubeDouble]:
 
 
 class TestCaWithoutKeyIdentifiers:
-    """Python 3.13 and newer enforce strict RFC 5280 by default, which rejects such a CA."""
+    """Python enforces strict RFC 5280 by default, which rejects such a CA."""
 
     def test_legacy_ca_fixture_fails_strict_x509_verification(self, legacy_ca_api: KubeDouble) -> None:
         context = ssl.create_default_context(cafile=str(legacy_ca_api.ca_cert))

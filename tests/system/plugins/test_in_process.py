@@ -19,7 +19,7 @@ INFO, MEMBERSHIP, NODES_INFO = (
     f"selfheal.cluster.{module}" for module in ("membership_info", "membership", "nodes_info")
 )
 VOLATILE_KEYS = {"invocation", "memory", "time", "timings"}
-"""Result keys that differ between runs or between Ansible versions."""
+"""Result keys that differ between runs."""
 
 PRUNE_OFF = {"policy": {"prune": False, "scope": ["app@*"]}}
 CASES: dict[str, tuple[str, dict[str, Any]]] = {

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible import constants
 from ansible.module_utils.testing import patch_module_args
 
 from tests.harness.ansible.command import Ansible
@@ -69,8 +68,10 @@ def call(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tm
 
     def run(module: str, options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
         main = import_module(f"ansible_collections.selfheal.cluster.plugins.modules.{module}").main
-        returns_invocation = {"_ansible_inject_invocation": True} if hasattr(constants, "INJECT_INVOCATION") else {}
-        with patch_module_args({**options, **MODULES[module], **returns_invocation}), pytest.raises(SystemExit):
+        with (
+            patch_module_args({**options, **MODULES[module], "_ansible_inject_invocation": True}),
+            pytest.raises(SystemExit),
+        ):
             main()
         result = json.loads(capsys.readouterr().out)
         result.pop("_ansible_new_secrets", None)  # the controller removes this key

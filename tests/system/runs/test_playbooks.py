@@ -12,7 +12,7 @@ from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, static_mesh
 from tests.harness.messages import mentions
-from tests.harness.paths import ROOT
+from tests.harness.paths import BASE_PYTHON, ROOT
 
 CONVERGE = "selfheal.cluster.converge"
 STATUS = "selfheal.cluster.status"
@@ -72,14 +72,13 @@ def test_loops_run_concurrently_or_fail_if_there_are_too_few_forks(ansible: Ansi
 @pytest.mark.long
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS, "selfheal.cluster.check"])
 def test_each_topology_runs_its_own_task_files(ansible: Ansible, tmp_path: Path, playbook: str) -> None:
-    """ansible-core 2.19 runs one host's ``tasks_from`` for all hosts, unless ``include_role`` has a loop."""
     empty = {"strategy": "static", "config": {"nodes": []}}
     (tmp_path / "own.yml").write_text("- set_fact: {converge_members: []}\n  name: List them\n")
     own = dict.fromkeys(("list_nodes_tasks", "connect_tasks", "disconnect_tasks"), "own.yml")
     file = write(tmp_path, {"chat": {**empty, "driver_config": {"cookie": COOKIE}}, "web": {**empty, **own}})
     # With another Python, chat also needs per-host tasks, and from a different task file than web.
     (tmp_path / "host_vars").mkdir()
-    (tmp_path / "host_vars" / "chat.yml").write_text("ansible_python_interpreter: /usr/bin/python3\n")
+    (tmp_path / "host_vars" / "chat.yml").write_text(f"ansible_python_interpreter: {BASE_PYTHON}\n")
     run = ansible.playbook(playbook, "-i", str(file))
     assert [line["host"] for line in run.results if line["task"].endswith("List them")] == ["web"], run.output
     assert {line["host"] for line in run.results if line["action"].startswith(MEMBERSHIP)} == {"chat"}, run.output

@@ -24,6 +24,7 @@ from tests.harness.kubernetes.credential_plugin import CredentialPlugin
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.kubernetes.watching import params_of, requests
 from tests.harness.loopback import free_port
+from tests.harness.paths import BASE_PYTHON
 from tests.harness.waiting import wait_until
 
 CONVERGE = "selfheal.cluster.converge"
@@ -95,7 +96,7 @@ def test_failure_of_one_topology_does_not_affect_the_others(ansible: Ansible, tm
 @pytest.mark.long
 def test_runner_resolves_variables_as_an_ordinary_task_would(ansible: Ansible, tmp_path: Path) -> None:
     """This covers templates with ``hostvars``, dates and omitted options, whatever the first host or strategy is."""
-    # ansible-core 2.22 redacts each value of an encrypted file in all output, so the port is not a short number.
+    # Ansible redacts each value of an encrypted file in all output, so the port is not a short number.
     alone = {
         "strategy": "static",
         "config": {"nodes": ["app@127.0.0.1"]},
@@ -416,7 +417,7 @@ def test_topology_whose_ansible_host_is_unreachable_is_reported_as_failed(ansibl
     assert '"verdict": "run_failed"' in run.stdout
 
 
-@pytest.mark.parametrize("options", [(), ("-e", "ansible_python_interpreter=/usr/bin/python3")], ids=["here", "module"])
+@pytest.mark.parametrize("options", [(), ("-e", f"ansible_python_interpreter={BASE_PYTHON}")], ids=["here", "module"])
 def test_debug_log_appears_with_vvv_and_holds_no_secret(ansible: Ansible, tmp_path: Path, options) -> None:
     with beams(2) as nodes:
         file = inventory(tmp_path, chat=static_mesh(nodes))

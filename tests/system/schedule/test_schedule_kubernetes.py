@@ -6,7 +6,6 @@
 import base64
 import json
 import re
-import sys
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -222,15 +221,14 @@ def test_service_account_has_only_the_permissions_that_its_topologies_need(ansib
 
 @pytest.mark.long
 @pytest.mark.extended
-def test_ca_without_key_usage_is_explained_if_python_rejects_it(ansible: Ansible) -> None:
+def test_ca_without_key_usage_is_explained(ansible: Ansible) -> None:
     with controlled(NAMESPACE, authority=partial(CertificateAuthority, key_usage=False)) as control:
         schedule = Schedule(ansible, kubernetes_namespace=control.real(NAMESPACE), **connection(control.api))
         schedule.topologies({"idle": {"strategy": "static", "config": {"nodes": []}, "memory": False}})
         run = schedule.run()
         objects = control.objects
-    is_strict = sys.version_info >= (3, 13)
-    assert (run.code != 0, not objects) == (is_strict, is_strict), run.output
-    assert ("strict RFC 5280 checks of Python" in run.text) == is_strict, run.output
+    assert (run.code != 0, not objects) == (True, True), run.output
+    assert "strict RFC 5280 checks of Python" in run.text, run.output
 
 
 @pytest.mark.long

@@ -16,6 +16,7 @@ from tests.harness.ansible.background import descendants_of
 from tests.harness.ansible.command import Ansible
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.kubernetes.pod import Container, container
+from tests.harness.paths import BASE_PYTHON
 from tests.harness.schedule.kubernetes import NAMESPACE, Schedule
 
 pytestmark = [pytest.mark.long, pytest.mark.double("the pod needs no API server, or one with a certificate of ours")]
@@ -73,7 +74,7 @@ def test_loops_in_their_own_tasks_decide_readiness_too(tmp_path_factory) -> None
     source = {"strategy": "command", "config": {"argv": ["/bin/cat", "/tmp/nodes"]}}
     home = tmp_path_factory.mktemp("home")
     (home / "host_vars").mkdir()
-    (home / "host_vars" / "module.yml").write_text("ansible_python_interpreter: /usr/bin/python3\n")
+    (home / "host_vars" / "module.yml").write_text(f"ansible_python_interpreter: {BASE_PYTHON}\n")
     invalid = {**IDLE, "driver_config": {"cookie": "{{ lookup('ansible.builtin.file', '/missing') }}"}}
     topologies = {"module": {**IDLE, **COOKIE, **source}, "invalid": invalid}
     with running_pod(home, topologies, loop=True, interval=1) as loop:

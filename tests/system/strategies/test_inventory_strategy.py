@@ -97,8 +97,7 @@ def test_host_pattern_selects_nodes_from_script_and_constructed_inventories(tmp_
 def test_inventory_discovery_is_unaffected_by_ansible_log_and_cache_settings(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ANSIBLE_DEBUG", "true")
     Path("facts").mkdir()
-    for key in ("one", "s1_one"):  # the name of the file depends on the version of ansible-core
-        Path("facts", key).write_text("{}")
+    Path("facts", "s1_one").write_text("{}")
     Path("ansible.cfg").write_text(
         "[defaults]\nlog_path = log\nforce_color = true\nask_vault_pass = true\nverbose_to_stderr = true\n"
         "fact_caching = jsonfile\nfact_caching_connection = facts\n[inventory]\nexport = true\n"

@@ -11,7 +11,7 @@ import socket
 import ssl
 from collections.abc import Callable, Mapping, Sequence
 
-from ..._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
+from ..._io.http import HttpChannel, read_body
 from ..._io.net import build_connect_error, resolve_host
 from ..._io.request_guard import check_request_allowed
 from ..._io.tls import TlsSettings, describe_host_mismatch
@@ -121,7 +121,7 @@ class Connection:
         except BaseException as error:
             is_accepted = client.sock is not None
             self.close()  # a late reply must not be taken for the reply to the next request
-            if isinstance(error, TIMEOUT_ERRORS):
+            if isinstance(error, TimeoutError):
                 raise await self._explain_timeout(seconds, is_accepted, is_connected) from None
             if isinstance(error, ClosedWithoutReplyError) and self.peer_ip and not self._has_answered:
                 address = self.peer_ip, self.port
@@ -156,7 +156,7 @@ class Connection:
         try:
             channel.connect(client)
             self.peer_ip = client.sock.getpeername()[0] if client.sock else ""
-        except TIMEOUT_ERRORS:
+        except TimeoutError:
             raise
         except (OSError, UnicodeError) as error:
             if self._tls and isinstance(error, ssl.SSLError):
@@ -179,7 +179,7 @@ class Connection:
             if sock:
                 sock.settimeout(timeout)
             return work(client)
-        except TIMEOUT_ERRORS:
+        except TimeoutError:
             raise
         except (OSError, http.client.HTTPException) as error:
             raise self._explain_request_error(_read_tls_alert(sock) or error) from None

@@ -6,7 +6,6 @@
 import asyncio
 import json
 import os
-from functools import cached_property
 from typing import Any
 
 from ..._io.process import CommandTimeoutError, run_to_exit
@@ -41,6 +40,7 @@ class Program:
         if directory and not os.path.isdir(directory):
             raise OptionError("driver_config.directory", f"{directory} is not a directory")
         self._config = config
+        self._slots = asyncio.Semaphore(config["parallel"])
         if config["program"]:
             self._argv, self.label = build_command(config["program"]), f"{config['program']}.py"
         else:
@@ -59,10 +59,6 @@ class Program:
                 repr(secret)[1:-1],
             )
         }
-
-    @cached_property
-    def _slots(self) -> asyncio.Semaphore:
-        return asyncio.Semaphore(self._config["parallel"])  # before Python 3.10, this needs the running event loop
 
     def describe_node(self, node: Node) -> Json:
         """Return a node as a request shows it."""

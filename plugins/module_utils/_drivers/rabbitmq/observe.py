@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from ..._erldist.errors import HANDSHAKE, PORT
-from ..._io.net import DeadlinePassed, open_tcp_socket, resolve_host
+from ..._io.net import open_tcp_socket, resolve_host
 from ..._model.errors import PortForwardError, UnreachableError
 from ..._model.findings import Code
 from ..._model.member_table import MemberTable
@@ -283,6 +283,6 @@ async def _is_host_up(host: str, port: int) -> bool:
             return True
     except ConnectionRefusedError:
         return True
-    except OSError, DeadlinePassed, UnreachableError:
+    except OSError, UnreachableError:
         pass
     return False

@@ -8,14 +8,13 @@ It speaks RESP2, the default of every server. redis-py has no public way to retu
 
 import asyncio
 import ssl
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from ..._io.net import (
-    DeadlinePassed,
-    await_with_deadline,
     build_connect_error,
     open_tcp_socket,
+    reply_by,
     resolve_host,
     split_deadline_among_addresses,
 )
@@ -79,26 +78,6 @@ class _ErrorReply(NamedTuple):
     text: str
 
 
-class _Watchdog:
-    """A timer that calls ``abort`` after ``seconds``.
-
-    A drain makes a round trip for each slot, and ``await_with_deadline`` would start a task for each.
-    """
-
-    def __init__(self, seconds: float, abort: Callable[[], None]) -> None:
-        self.has_fired = False
-        self._abort = abort
-        self._handle: asyncio.Handle = asyncio.get_running_loop().call_later(seconds, self._fire)
-
-    def cancel(self) -> None:
-        self._handle.cancel()
-
-    def _fire(self) -> None:
-        self.has_fired = True
-        # If the event loop was held up, a reply may have arrived meanwhile. Its reader runs first, and cancels this.
-        self._handle = asyncio.get_running_loop().call_soon(self._abort)
-
-
 class _Streams(NamedTuple):
     reader: asyncio.StreamReader
     writer: asyncio.StreamWriter
@@ -143,7 +122,7 @@ class NodeConnection:
         ):
             try:
                 sock = await open_tcp_socket(address, self.port, until)
-            except (OSError, DeadlinePassed) as error:
+            except OSError as error:
                 failure = build_connect_error(NotConnectedError, str(self), error)
                 failure.refused = isinstance(error, ConnectionRefusedError)
                 continue
@@ -184,16 +163,14 @@ class NodeConnection:
             if not self._streams:
                 raise NotConnectedError(evidence=f"the connection to {self} was lost", code=Code.CONNECTION_LOST)
             check_request_allowed()
-            watchdog = _Watchdog(seconds, self.close)
             try:
-                replies = await _send_and_read_replies(self._streams, commands)
+                async with reply_by(asyncio.get_running_loop().time() + seconds):
+                    replies = await _send_and_read_replies(self._streams, commands)
             except BaseException as error:
                 self.close()
                 if not isinstance(error, Exception):
                     raise
-                raise await self._explain_no_reply(DeadlinePassed() if watchdog.has_fired else error, seconds) from None
-            finally:
-                watchdog.cancel()
+                raise await self._explain_no_reply(error, seconds) from None
         self._has_answered = True
         return [
             self._build_command_error(command, reply.text) if isinstance(reply, _ErrorReply) else reply
@@ -210,12 +187,13 @@ class NodeConnection:
         tls = self._access.tls
         options: dict[str, Any] = {"ssl": tls.context, "server_hostname": self.host} if tls else {}
         try:
-            reader, writer = await await_with_deadline(deadline, asyncio.open_connection(sock=sock, **options))
-        except (OSError, ValueError, DeadlinePassed) as error:
+            async with reply_by(deadline):
+                reader, writer = await asyncio.open_connection(sock=sock, **options)
+        except (OSError, ValueError) as error:
             sock.close()
             if tls and isinstance(error, ssl.SSLError):
                 raise build_tls_error(NotConnectedError, str(self), error, tls) from None
-            what = "timed out" if isinstance(error, DeadlinePassed) else "failed"
+            what = "timed out" if isinstance(error, TimeoutError) else "failed"
             advice = (
                 "Check that the port is the node's tls-port. If the node does not use TLS, remove driver_config.tls"
             )
@@ -238,7 +216,7 @@ class NodeConnection:
         return f". If {self.port} is the cluster bus port, use the client port, usually {self.port - BUS_OFFSET}"
 
     async def _explain_no_reply(self, error: Exception, seconds: float) -> NoReplyError:
-        if isinstance(error, DeadlinePassed):
+        if isinstance(error, TimeoutError):
             return NoReplyError(
                 evidence=f"{self} did not respond within {seconds:g} s", code=Code.UNRESPONSIVE, silent=True
             )

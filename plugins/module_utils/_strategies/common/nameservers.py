@@ -268,6 +268,6 @@ def _translate_dns_errors() -> Generator[None]:
 
 
 def _describe_os_error(error: OSError, started: float) -> str:
-    if isinstance(error, socket.timeout):
+    if isinstance(error, TimeoutError):
         return f"no answer in {time.monotonic() - started:.1f} s"
     return error.strerror or str(error)

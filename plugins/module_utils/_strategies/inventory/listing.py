@@ -4,7 +4,7 @@
 """Runs ``ansible-inventory --list``, and finds every sign that its list of hosts may be incomplete.
 
 By default Ansible continues after most problems with a source, and exits with 0. The behaviour that this module relies
-on was checked against ansible-core 2.19 and 2.22.
+on was checked against ansible-core 2.22.
 """
 
 import json
@@ -51,7 +51,7 @@ def list_hosts(config: Mapping[str, Any], with_cached_facts: bool = False) -> Ho
     :raises DiscoveryError: a source is missing or cannot be parsed, the pattern matches nothing, or the time ran out.
     """
     sources = list(_source_paths(config))
-    # Without --output, ansible-core 2.22 masks every value from an encrypted file, including addresses.
+    # Without --output, ansible-core masks every value from an encrypted file, including addresses.
     arguments = ["--list", "--output=/dev/stdout", "-vvvvv", f"--limit={config['hosts']}"]
     arguments += [f"--inventory={path}" for path in sources]
     # --flush-cache also deletes the cached facts of every host, so the user's fact cache must be out of its reach.

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Ansible settings that can hide hosts or warnings, and the user's values for those that cannot be overridden.
 
-The list is from the configuration reference of ansible-core 2.19 and 2.22, and from the options of its inventory, cache
+The list is from the configuration reference of ansible-core 2.22, and from the options of its inventory, cache
 and vars plugins. Settings that define the inventory stay as the user set them, so that the hosts are those that
 ``ansible-inventory`` lists by hand: plugin paths, enabled plugins, file extensions, variable precedence, group names.
 """

@@ -15,7 +15,7 @@ from .session import Result, Session, brief, parse_variables
 from .state import check_imported_topologies
 
 _ENVIRONMENT = {
-    # AWX sets the collections path in a way that ansible-core 2.19 and newer ignore.
+    # AWX sets the collections path in a way that ansible-core ignores.
     "ANSIBLE_COLLECTIONS_PATH": "/runner/requirements_collections:/usr/share/ansible/collections",
     "SELFHEAL_CLUSTER_DISCOVER": "false",
 }

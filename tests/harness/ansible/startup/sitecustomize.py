@@ -21,7 +21,7 @@ _compile = builtins.compile
 
 def _compile_or_load(source, filename, mode, flags=0, dont_inherit=False, optimize=-1, **options):
     """Compile like the built-in ``compile``. Only the calls of importers use the cache."""
-    # From Python 3.15, importers give the name of the module, which affects only warnings.
+    # Importers give the name of the module, which affects only warnings.
     if flags or options.keys() - {"module"} or not dont_inherit or not isinstance(source, bytes):
         return _compile(source, filename, mode, flags, dont_inherit, optimize, **options)
     settings = repr((sys.version, mode, optimize, sys.flags.optimize)).encode()

@@ -32,7 +32,7 @@ def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> t
         run_as_module(Command(SPEC, work))
     captured = capsys.readouterr()
     result = json.loads(captured.out)
-    # By this key ansible-core 2.22 hands a module's secrets to the controller, which removes it and masks them.
+    # By this key Ansible hands a module's secrets to the controller, which removes it and masks them.
     result.pop("_ansible_new_secrets", None)
     return result, json.dumps(result) + captured.err
 

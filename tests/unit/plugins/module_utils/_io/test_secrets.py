@@ -4,6 +4,7 @@
 """Masking secrets in result data."""
 
 import pytest
+from ansible.module_utils.secrets import register_secret
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.programs import sanitize_program_message
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import summarize_output
@@ -24,7 +25,7 @@ def test_booleans_numbers_and_none_are_not_masked() -> None:
 
 
 def test_secret_that_ansible_tracks_is_masked_in_messages_and_names_stay_usable() -> None:
-    pytest.importorskip("ansible.module_utils.secrets").register_secret("rabbit")
+    register_secret("rabbit")
     event = {"node": "rabbit@mq1", "reason": "the user rabbit is unknown"}
     assert mask(event, ()) == {"node": "rabbit@mq1", "reason": "the user ******** is unknown"}
 
@@ -33,7 +34,7 @@ def test_secret_that_ansible_tracks_is_masked_in_messages_and_names_stay_usable(
 def test_secret_that_ansible_tracks_is_masked_before_the_output_of_a_program_is_reformatted_or_cut(
     padding: int,
 ) -> None:
-    secret = pytest.importorskip("ansible.module_utils.secrets").register_secret("open  sesame\nand salt")
+    secret = register_secret("open  sesame\nand salt")
     text = f"{'.' * padding} {secret}"
     shown = sanitize_program_message(text), summarize_output(text.encode())
     assert "open" not in str(shown)

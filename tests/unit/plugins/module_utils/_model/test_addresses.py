@@ -21,7 +21,7 @@ from hypothesis import strategies as st
         ("2001:db8::1:1:1:1:1", "2001:db8:0:1:1:1:1:1"),
         ("fd00::", "fd00::"),
         ("::", "::"),
-        # RFC 5952 section 5; str() of Python 3.12 and older has ::ffff:a00:1
+        # RFC 5952 section 5
         ("::ffff:10.0.0.1", "::ffff:10.0.0.1"),
         ("::FFFF:0a00:0001", "::ffff:10.0.0.1"),
         ("0:0:0:0:0:ffff:a00:1", "::ffff:10.0.0.1"),

@@ -8,7 +8,7 @@ import socket
 from itertools import combinations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, classify_connect_error
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import classify_connect_error
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import OUTSIDE_CODES, Code, Finding
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
@@ -103,7 +103,7 @@ def test_no_code_is_also_a_reason() -> None:
         (socket.gaierror(), Code.NAME_NOT_RESOLVED),
         (OSError(errno.EHOSTUNREACH, ""), Code.NO_ROUTE),
         (OSError(errno.ECONNREFUSED, ""), Code.PORT_CLOSED),
-        (DeadlinePassed(), Code.CONNECT_TIMEOUT),
+        (TimeoutError(), Code.CONNECT_TIMEOUT),
     ],
 )
 def test_connect_error_has_the_code_of_its_stage(error: Exception, code: Code) -> None:

@@ -7,7 +7,6 @@ from ipaddress import IPv6Network
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import (
     embedded_ipv4,
-    format_address,
     nat64_prefixes,
     normalize_host,
     parse_ip,
@@ -61,9 +60,7 @@ def test_every_usable_dns_address_maps_to_a_node_regardless_of_record_order(addr
     reached = {ip for ip in map(parse_ip, texts) if ip.version == 4}
     for ip in map(parse_ip, texts):
         assert (
-            why_address_is_unusable(ip)
-            or format_address(ip) in {node.address for node in nodes}
-            or reached & {*embedded_ipv4(ip)}
+            why_address_is_unusable(ip) or str(ip) in {node.address for node in nodes} or reached & {*embedded_ipv4(ip)}
         )
     assert dns.nodes_from_addresses("app", reversed(texts)) == (nodes, left_out)
 

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the messages of ``ansible-inventory`` are reported without the content of a source.
 
-The messages have the forms that ansible-core 2.19 and 2.22 print.
+The messages have the forms that ansible-core 2.22 prints.
 """
 
 from pathlib import Path

@@ -1,8 +1,0 @@
----
-# Copyright (c) 2026, the selfheal.cluster maintainers
-# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
-# This task has no template, because Ansible would compile it again for each host.
-- name: Show which topologies changed
-  selfheal.cluster.playbook_step:
-    step: record
