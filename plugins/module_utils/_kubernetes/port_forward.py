@@ -135,7 +135,7 @@ class ApiServer:
                 options["server_hostname"] = self.connection.configuration.tls_server_name
         headers = self.connection.headers
         return await _websocket_connector()(
-            f"ws{self.connection.host[len('http') :]}{path}",
+            f"ws{self.connection.host.removeprefix('http')}{path}",
             subprotocols=[Subprotocol("v4.channel.k8s.io")],
             compression=None,
             additional_headers=[header for header in headers if header[0] not in ("Accept", "User-Agent")],

@@ -18,6 +18,7 @@ from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
+from itertools import batched
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
@@ -142,9 +143,8 @@ class _SharedWatch:
 
 def _build_combined_label_selectors(labels: Sequence[str], watched: Set[LabelValues]) -> Iterator[str]:
     """Combine the topologies' labels into a few ``key in (...)`` selectors, which may also match other objects."""
-    ordered = sorted(watched)
-    for start in range(0, len(ordered), _MAX_TOPOLOGIES):
-        yield from _split_long_selector(labels, ordered[start : start + _MAX_TOPOLOGIES])
+    for part in batched(sorted(watched), _MAX_TOPOLOGIES, strict=False):
+        yield from _split_long_selector(labels, part)
 
 
 def _split_long_selector(labels: Sequence[str], part: Sequence[LabelValues]) -> Iterator[str]:

@@ -35,7 +35,7 @@ class WatchEvent(NamedTuple):
     type: str
     version: str
     status: Mapping[str, Any]
-    labels: Mapping[str, Any] = {}
+    labels: Mapping[str, Any] = frozendict()
 
     @property
     def http_status_code(self) -> int | None:

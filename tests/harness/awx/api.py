@@ -37,7 +37,6 @@ from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
-from types import MappingProxyType
 from typing import Any
 
 from tests.harness.awx.access import Member
@@ -449,9 +448,7 @@ def now() -> str:
     return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
-def _list(
-    items: list[dict[str, Any]], path: str = "", query: Mapping[str, str] = MappingProxyType({})
-) -> dict[str, Any]:
+def _list(items: list[dict[str, Any]], path: str = "", query: Mapping[str, str] = frozendict()) -> dict[str, Any]:
     """Return one page of a list: 25 items by default, and 200 at most."""
     size, page = min(int(query.get("page_size", 25)), 200), int(query.get("page", 1))
     if page > 1 and (page - 1) * size >= len(items):

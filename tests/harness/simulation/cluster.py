@@ -11,7 +11,6 @@ cluster.isolate("app@10.0.0.1")                                           # a te
 import asyncio
 from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial
-from types import MappingProxyType
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, OutcomeCallback
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import run_uninterrupted
@@ -92,7 +91,7 @@ class SimulatedDriver(Driver):
         cluster: Cluster,
         failing_connects: int = 0,
         seconds: float = 0.0,
-        outcomes: Mapping[str, Outcome] = MappingProxyType({}),
+        outcomes: Mapping[str, Outcome] = frozendict(),
     ) -> None:
         self.cluster = cluster
         self.failing_connects = failing_connects
