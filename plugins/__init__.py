@@ -1,35 +1,40 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Refuses an ansible-core that is too old. Ansible imports this package before it loads any plugin of the collection.
+"""Refuses a Python or an ansible-core that is too old. Ansible imports this package before any of our plugins.
 
-For ``requires_ansible`` in meta/runtime.yml, Ansible only prints a warning, which does not name the required version.
-This file is not sent to remote hosts.
+For ``requires_ansible`` in meta/runtime.yml, Ansible only prints a warning, and it has no such key for Python.
+This file is not sent to remote hosts, which have ``module_utils/_python_check.py``.
 """
 
 import os
+import platform
 import sys
 
-from ansible.module_utils.ansible_release import __version__ as _FOUND
+from ansible.module_utils.ansible_release import __version__ as _ANSIBLE_VERSION
 
-_NEEDED = (2, 19)
+_PYTHON, _ANSIBLE = (3, 15), (2, 22)
 
 
-def _refuse_old_ansible() -> None:
+def _refuse() -> None:
     from multiprocessing import parent_process
 
-    needed = ".".join(map(str, _NEEDED))
+    python, ansible = (".".join(map(str, version)) for version in (_PYTHON, _ANSIBLE))
+    # In an existing directory, venv would keep the old interpreter.
+    venv = f"~/selfheal-{python}"
     message = (
-        f"selfheal.cluster needs ansible-core {needed} or newer, but this is {_FOUND}. With Python 3.11 or newer, run: "
-        f"python3 -m venv ~/selfheal && . ~/selfheal/bin/activate && pip install 'ansible-core>={needed}'"
+        f"selfheal.cluster needs Python {python} and ansible-core {ansible} or newer, but this is Python "
+        f"{platform.python_version()} ({sys.executable}) with ansible-core {_ANSIBLE_VERSION}. "
+        f"Install Python {python}, and run: python{python} -m venv {venv} && . {venv}/bin/activate && "
+        f"pip install 'ansible-core>={ansible}'"
     )
-    if os.path.basename(sys.argv[0]) in ("ansible-doc", "ansible-console"):
-        return  # they list the plugins of all installed collections
-    if parent_process():
-        raise RuntimeError(message)  # a worker that exits is reported as a crash
+    # These programs list the plugins of all collections, and must go on. A worker that exits is reported as a crash.
+    is_listing = os.path.basename(sys.argv[0]) in ("ansible-doc", "ansible-console")
+    if parent_process() or (is_listing and not any("selfheal.cluster" in word for word in sys.argv[1:])):
+        raise RuntimeError(message)
     # Ansible would turn an exception into a warning, try other inventory plugins, and continue without hosts.
     raise SystemExit(f"ERROR! {message}")
 
 
-if tuple(map(int, _FOUND.split(".")[:2])) < _NEEDED:
-    _refuse_old_ansible()
+if sys.version_info < _PYTHON or tuple(map(int, _ANSIBLE_VERSION.split(".")[:2])) < _ANSIBLE:
+    _refuse()

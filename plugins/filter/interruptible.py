@@ -6,7 +6,7 @@
 from ..plugin_utils._runner.interruption import install_signal_handler
 
 
-def interruptible[T](hosts: T) -> T:
+def interruptible(hosts: object) -> object:
     """Install the signal handler and return the hosts unchanged. See interruptible.yml."""
     install_signal_handler()
     return hosts

@@ -87,6 +87,7 @@ event:
   sample: {id: 3f9c2a7be0d14c55, event: member_left, node: web@10.0.0.4}
 """
 
+from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused-import
 from ..module_utils._config.values import parse_duration
 from ..module_utils._model.errors import ClusterError
 from ..module_utils._model.results import ModuleResult

@@ -68,6 +68,7 @@ replies:
 
 import asyncio
 
+from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused-import
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._drivers.external.check import check_program

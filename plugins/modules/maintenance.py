@@ -270,6 +270,7 @@ waited:
 from collections.abc import Mapping
 from typing import Any
 
+from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused-import
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration

@@ -180,6 +180,7 @@ notes:
   sample: []
 """
 
+from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused-import
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ..module_utils._config.topology import parse_source
 from ..module_utils._io.debug_log import log_discovery, log_duration

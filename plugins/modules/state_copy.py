@@ -66,6 +66,7 @@ msg:
   sample: copied /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20 to kubernetes://ops/selfheal-state-chat
 """
 
+from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused-import
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._model.errors import OptionError

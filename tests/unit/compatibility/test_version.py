@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tests for the collection's version, and for the version of ansible-core that it needs."""
+"""Tests for the collection's version, and for the versions of Python and ansible-core that it needs."""
 
 import re
+import sys
 from pathlib import Path
 
 import pytest
@@ -53,5 +54,18 @@ def test_ansible_before_the_declared_version_is_refused(monkeypatch):
         monkeypatch.setattr("ansible.module_utils.ansible_release.__version__", version)
         exec(source, {})
     monkeypatch.setattr("ansible.module_utils.ansible_release.__version__", f"2.{minor - 1}.9")
-    with pytest.raises(SystemExit, match=f"needs ansible-core 2.{minor} or newer, but this is 2.{minor - 1}.9"):
+    with pytest.raises(SystemExit, match=f"ansible-core 2.{minor} or newer, but .* ansible-core 2.{minor - 1}.9"):
         exec(source, {})
+
+
+@pytest.mark.parametrize("file", ["__init__.py", "module_utils/_python_check.py"])
+def test_python_before_the_declared_version_is_refused(file, monkeypatch, capsys):
+    source = (ROOT / "plugins" / file).read_text()
+    minor = int((ROOT / ".python-version").read_text().split(".")[1])
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, "version_info", (3, minor, 0))
+        exec(source, {})
+        patch.setattr(sys, "version_info", (3, minor - 1, 99))
+        with pytest.raises(SystemExit) as ended:
+            exec(source, {})
+    assert f"needs Python 3.{minor} " in f"{ended.value} {capsys.readouterr().out}"
