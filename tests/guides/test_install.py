@@ -14,16 +14,17 @@ import pytest
 
 from tests.harness.ansible.command import Ansible, copy_checkout
 from tests.harness.docs.code_blocks import guide
-from tests.harness.paths import ROOT
+from tests.harness.paths import COLLECTIONS, ROOT
 from tests.harness.processes import output_of
 
 EXAMPLE_URL = "https://git.example.com/selfheal"
+STATIC = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
 
 
 @pytest.mark.isolated
 @pytest.mark.runs("install.rst", "git.example.com")
 def test_collection_is_installed_from_git(tmp_path):
-    _from_checkout, command_line, requirements = guide("install")[:3]
+    command_line, requirements = (block for block in guide("install") if EXAMPLE_URL in block)
     repository = tmp_path / "cluster.git"
     copy_checkout(repository)
     commit = "git init -qb main && git add -A && git -c user.name=test -c user.email=test@example.net commit -qm All"
@@ -76,3 +77,24 @@ def test_printed_command_installs_a_missing_library(shell, create):
 
     assert "chat.example.test" in (output := shell(discover))
     assert "is missing" not in output
+
+
+@pytest.mark.runs("install.rst", "micromamba")
+@pytest.mark.runs("porting.rst")
+def test_python_is_installed_and_replaces_that_of_the_system_wide_installation(tmp_path):
+    (get_python,) = (block.text for block in guide("install") if "micromamba" in block)
+    (replace,) = (block.text for block in guide("porting"))
+    (tmp_path / "bin").mkdir()
+    steps = f"{get_python}{replace}".replace("sudo ", "").replace("/opt/", f"{tmp_path}/")
+    script = f"""
+        scripts/with-conda python=3.11 python3 -m venv --without-pip {tmp_path}/ansible
+        PATH={tmp_path}/bin:$PATH
+        {steps.replace("/usr/local/", f"{tmp_path}/")}
+        {tmp_path}/ansible/bin/python -c 'import sys; print(sys.base_prefix)'
+        {tmp_path}/ansible/bin/ansible localhost -m selfheal.cluster.nodes_info -a '{json.dumps(STATIC)}'
+    """
+    output = output_of(
+        ["sh", "-ec", script], cwd=ROOT, env={**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(COLLECTIONS)}
+    )
+    assert f"\n{tmp_path}/python3.15\n" in output
+    assert "app@127.0.0.1" in output

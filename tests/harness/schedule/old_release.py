@@ -8,8 +8,8 @@ from pathlib import Path
 
 from tests.harness.paths import ROOT
 
-OLD_VERSION = "1.5.0"
-_COMMIT = "5c0d1a17"
+OLD_VERSION = "2.0.0"
+_COMMIT = "718abd29"
 
 
 def export_old_release(directory: Path) -> Path:

@@ -32,6 +32,7 @@ from tests.harness.docs.code_blocks import GUIDES, SHELL, Block, all_blocks
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
 
+_PYTHON = (ROOT / ".python-version").read_text().strip()
 _BIN = Path(sys.executable).parent
 _SEPARATORS = (";", "&&", "||", "|", "&")
 _ROLES = ("converge", "report", "schedule")
@@ -149,6 +150,15 @@ def _pip(words: list[str], files: PageFiles) -> None:
         )
 
 
+def _micromamba(words: list[str], files: PageFiles) -> None:
+    """Check the version. tests/guides/test_install.py runs the command."""
+    assert words[-1] == f"python={_PYTHON}"
+
+
+def _python(words: list[str], files: PageFiles) -> None:
+    assert words[1:3] == ["-m", "venv"]
+
+
 def _sudo(words: list[str], files: PageFiles) -> None:
     command = words[3:] if words[1] == "env" else words[1:]
     PROGRAMS[Path(command[0]).name](command, files)
@@ -158,7 +168,7 @@ def _apt_get(words: list[str], files: PageFiles) -> None:
     assert words[1:3] == ["install", "--yes"], words
     known = (ROOT / "scripts" / "setup").read_text() + (ROOT / "tests" / "programs.txt").read_text()
     for package in words[3:]:
-        assert package == "python3-venv" or package in known, f"scripts/setup does not know {package}"
+        assert package in known, f"scripts/setup does not know {package}"
 
 
 def _units(words: list[str], files: PageFiles) -> None:
@@ -219,6 +229,8 @@ PROGRAMS: dict[str, Callable[[list[str], PageFiles], None]] = {
     "ansible-vault": _vault,
     "chat": _release,
     "make": _make,
+    "micromamba": _micromamba,
+    f"python{_PYTHON}": _python,
     "mix": _mix,
     "pip": _pip,
     "sudo": _sudo,
@@ -231,7 +243,7 @@ PROGRAMS: dict[str, Callable[[list[str], PageFiles], None]] = {
     **dict.fromkeys(
         (
             *(".", "cat", "cd", "deactivate", "echo", "epmd", "erl", "export", "git", "kill", "mkdir", "printf"),
-            *("chmod", "python3", "rm", "sed", "ss", "wait"),
+            *("chmod", "ln", "mv", "python3", "rm", "sed", "ss", "wait"),
         ),
         _standard_program,
     ),

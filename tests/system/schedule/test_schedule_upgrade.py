@@ -125,7 +125,7 @@ def test_steps_of_the_porting_guide_upgrade_a_project_and_its_paused_loop(old, t
     loop = {"schedule_backend": "systemd", "schedule_loop": True, "schedule_interval": 1}
     with scheduler(tmp_path) as schedule, beams(2) as nodes:
         chat = topology_of_nodes(nodes, cookie_file=None, cookie=COOKIE)
-        schedule.inventory(chat={**chat, "policy": {"drain": True}})
+        schedule.inventory(chat=chat)
         # This machine has no running systemd, which the trial would need.
         site = Site(
             schedule, old, publish("git", tmp_path / "new"), **loop, schedule_systemd_start=False, schedule_trial=False
@@ -135,8 +135,6 @@ def test_steps_of_the_porting_guide_upgrade_a_project_and_its_paused_loop(old, t
             site.run(pause)
             nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
             site.run(site.on_controller)
-            assert "policy.drain: has no effect" in site.run(status, succeeds=False)
-            schedule.inventory(chat=chat)
             assert f"Version: {VERSION}; schedule of chat: {OLD_VERSION}\n" in site.run(status)
         site.run(site.on_host)
         site.run(site.role)

@@ -75,7 +75,7 @@ notes:
   - C(series), an ID that all events of a topology share until ansible-rulebook restarts.
   - C(status) and C(reasons) of the discovery, as in M(selfheal.cluster.nodes_info).
   - C(meta.hosts), the name of the topology, to which ansible-rulebook limits the playbook that it runs.
-  - The Python environment of ansible-rulebook must contain ansible-core and the libraries that the strategy needs.
+  - ansible-rulebook must run on Python 3.15, with ansible-core 2.22 and the libraries that the strategy needs.
 seealso:
   - module: selfheal.cluster.nodes_info
   - module: selfheal.cluster.membership
