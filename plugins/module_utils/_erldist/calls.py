@@ -14,7 +14,6 @@ from .terms import Atom, Pid, Ref, TermError
 
 _PASS_THROUGH = 112
 _SEND = 2
-_BADRPC = "badrpc"
 
 _REG_SEND = 6
 _TUPLE = 104
@@ -151,11 +150,11 @@ class PendingCalls:
 
 
 def _parse_call_result(term: Any, call: RemoteCall, where: str) -> CallResult:
-    if not (isinstance(term, tuple) and len(term) == 2 and isinstance(term[0], Atom) and term[0] == _BADRPC):
-        return term
-    kind, missing = _classify_error(term[1])
-    text = f"{missing} is not exported" if missing else kind
-    return BadRpc(f"{call.text} failed on {where}", text, missing)
+    match term:
+        case tuple((Atom("badrpc"), reason)):
+            kind, missing = _classify_error(reason)
+            return BadRpc(f"{call.text} failed on {where}", f"{missing} is not exported" if missing else kind, missing)
+    return term
 
 
 def _classify_error(reason: Any) -> tuple[str, str | None]:
@@ -163,11 +162,11 @@ def _classify_error(reason: Any) -> tuple[str, str | None]:
 
     The rest of Erlang's error term is dropped, because it may contain secret arguments of the call.
     """
-    kind, stack = reason, None
-    if isinstance(kind, tuple) and len(kind) == 2 and kind[0] == "EXIT":
-        kind = kind[1]
-        if isinstance(kind, tuple) and len(kind) == 2:
-            kind, stack = kind
+    match reason:
+        case tuple(("EXIT", tuple((kind, stack)))):
+            pass
+        case tuple(("EXIT", kind)) | kind:
+            stack = None
     missing = _function_at_top_of_stacktrace(stack) if kind == "undef" else None
     if isinstance(kind, tuple) and kind:
         kind = kind[0]
@@ -175,13 +174,11 @@ def _classify_error(reason: Any) -> tuple[str, str | None]:
 
 
 def _function_at_top_of_stacktrace(stack: Any) -> str | None:
-    if not isinstance(stack, list) or not stack or not isinstance(stack[0], tuple) or len(stack[0]) < 3:
-        return None
-    module, function, args = stack[0][:3]
-    arity = len(args) if isinstance(args, list) else args
-    if not (isinstance(module, Atom) and isinstance(function, Atom) and isinstance(arity, int)):
-        return None
-    return f"{_printable_atom(module)}:{_printable_atom(function)}/{arity}"
+    match stack:
+        case list([tuple((Atom() as module, Atom() as function, list() | int() as args, *_)), *_]):
+            arity = len(args) if isinstance(args, list) else args
+            return f"{_printable_atom(module)}:{_printable_atom(function)}/{arity}"
+    return None
 
 
 def _printable_atom(atom: Atom) -> str:

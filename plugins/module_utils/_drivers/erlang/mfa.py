@@ -60,20 +60,19 @@ def _is_mfa(value: Sequence[Any]) -> bool:
 
 
 def _to_erlang_term(option: str, value: Any) -> Any:
-    if isinstance(value, bool):
-        return Atom("true" if value else "false")
-    if isinstance(value, str):
-        return Atom(value)
-    if isinstance(value, (int, float)):
-        return value
-    if isinstance(value, (list, tuple)):
-        return [_to_erlang_term(f"{option}[{index}]", item) for index, item in enumerate(value)]
-    if isinstance(value, dict) and len(value) == 1:
-        ((kind, inner),) = value.items()
-        if kind == "binary" and isinstance(inner, str):
-            return inner.encode()
-        if kind == "charlist" and isinstance(inner, str):
-            return charlist(inner)
+    match value:
+        case bool():
+            return Atom("true" if value else "false")
+        case str():
+            return Atom(value)
+        case int() | float():
+            return value
+        case list() | tuple():
+            return [_to_erlang_term(f"{option}[{index}]", item) for index, item in enumerate(value)]
+        case dict({"binary": str(text)}) if len(value) == 1:
+            return text.encode()
+        case dict({"charlist": str(text)}) if len(value) == 1:
+            return charlist(text)
     raise OptionError(
         option,
         f"{value!r} cannot be converted to an Erlang term: use a string (an atom), a number, a list, "

@@ -57,16 +57,16 @@ def parse_change_failure(result: Any, node: str) -> FailedOrUnknown | None:
 
     :param node: the node that ran the script. Its log contains the script's result.
     """
-    if result in ("ok", ("ok", "already_member")):
-        return None
-    what, detail = result if isinstance(result, tuple) and len(result) == 2 else (None, None)
-    if what == "lost":
-        return data_loss_failure(parse_queue_names(detail))
-    if what == "behind":
-        stream = parse_queue_names(detail)[0]
-        return Failed(f"the other replicas of {stream} have not caught up yet, or too few of them run. {_RETRY}")
-    if isinstance(what, str) and what in _COUNTED:
-        return Failed(_COUNTED[what].format(detail))
+    match result:
+        case "ok" | tuple(("ok", "already_member")):
+            return None
+        case tuple(("lost", queues)):
+            return data_loss_failure(parse_queue_names(queues))
+        case tuple(("behind", streams)):
+            stream = parse_queue_names(streams)[0]
+            return Failed(f"the other replicas of {stream} have not caught up yet, or too few of them run. {_RETRY}")
+        case tuple((str(what), count)) if what in _COUNTED:
+            return Failed(_COUNTED[what].format(count))
     atoms = _extract_result_atoms(result)
     log.debug("the script on %s returned: %s", node, " ".join(atoms))
     if any("timeout" in atom for atom in atoms):

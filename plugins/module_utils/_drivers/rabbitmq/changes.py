@@ -182,12 +182,14 @@ class MembershipChanger:
         result = await self._run_change_script(
             member.observer, HAND_ON, node, running, room=room, grow=self._grow, **inputs
         )
-        if isinstance(result, tuple) and len(result) == 2 and result[0] == "blocked":
-            obstacles = parse_hand_on_obstacles(result[1])
-            return Failed(describe_blocked_hand_on(obstacles, layout.statuses_of_confirmed_members))
-        if not (isinstance(result, tuple) and len(result) == 4):
-            return parse_change_failure(result, member.observer) or Failed("the member's reply is malformed")
-        added, behind, unplaced = result[1], parse_queue_names(result[2]), parse_queue_names(result[3])
+        match result:
+            case tuple(("blocked", rows)):
+                obstacles = parse_hand_on_obstacles(rows)
+                return Failed(describe_blocked_hand_on(obstacles, layout.statuses_of_confirmed_members))
+            case tuple((_, added, behind_rows, unplaced_rows)):
+                behind, unplaced = parse_queue_names(behind_rows), parse_queue_names(unplaced_rows)
+            case _:
+                return parse_change_failure(result, member.observer) or Failed("the member's reply is malformed")
         if added:
             self._layout_before_hand_on = layout
             return Pending("the member hands on its replicas", f"handed on {added} replicas", is_partial=True)

@@ -210,9 +210,10 @@ def merge_standalone_node_data(view: RabbitNodeStatus, answer: Any) -> RabbitNod
 
 def merge_quorum_check_result(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
     """Add the result of the quorum check ``prove_quorum.erl`` to a member's status."""
-    if not _is_tuple(answer, 2):
-        raise UnreachableError("the node's reply to the quorum check is malformed")
-    return replace(view, reached=parse_node_names(answer[0], "the quorum check"), has_leader=answer[1] == "true")
+    match answer:
+        case tuple((reached, leader)):
+            return replace(view, reached=parse_node_names(reached, "the quorum check"), has_leader=leader == "true")
+    raise UnreachableError("the node's reply to the quorum check is malformed")
 
 
 def parse_definitions(answer: Any) -> frozenset[Definition]:

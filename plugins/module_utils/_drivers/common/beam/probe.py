@@ -232,38 +232,41 @@ async def evaluate_for_pairs(
 def _parse_attempt(answer: Any, target: str) -> Attempt | None:
     stage, result = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
     is_timeout, host = result in ("timeout", "etimedout"), target.partition("@")[2]
-    if stage == "ok":
-        return Attempt(has_own_cookie=result == "true")
-    if stage == "name":
-        fact = f"no reply from the name server for {host}" if is_timeout else f"the host name {host} does not resolve"
-        return Attempt(Code.NAME_NOT_RESOLVED, fact, is_timeout)
-    if stage == "epmd" and is_timeout:
-        return Attempt(Code.CONNECT_TIMEOUT, "no reply from epmd", is_timeout)
-    if stage == "epmd":
-        return Attempt(Code.PORT_CLOSED, "epmd cannot be reached or does not know the node")
-    if isinstance(stage, int) and isinstance(result, str) and result in _CONNECT_ERRORS:
-        code, fact = _CONNECT_ERRORS[result]
-        return Attempt(code, f"{fact} at port {stage}", is_timeout)
+    match stage, result:
+        case "ok", _:
+            return Attempt(has_own_cookie=result == "true")
+        case "name", _ if is_timeout:
+            return Attempt(Code.NAME_NOT_RESOLVED, f"no reply from the name server for {host}", is_timeout)
+        case "name", _:
+            return Attempt(Code.NAME_NOT_RESOLVED, f"the host name {host} does not resolve")
+        case "epmd", _ if is_timeout:
+            return Attempt(Code.CONNECT_TIMEOUT, "no reply from epmd", is_timeout)
+        case "epmd", _:
+            return Attempt(Code.PORT_CLOSED, "epmd cannot be reached or does not know the node")
+        case int(port), str(error) if error in _CONNECT_ERRORS:
+            code, fact = _CONNECT_ERRORS[error]
+            return Attempt(code, f"{fact} at port {port}", is_timeout)
     return _parse_handshake_failure(stage, result, host)
 
 
 def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Attempt | None:
-    if stage == "longnames":
-        own, other = ("long", "short") if result == "true" else ("short", "long")
-        fact = f"it uses {own} names, and {host} is a {other} name"
-        return Attempt(Code.WRONG_IDENTITY, fact, cause=_MIXED_NAMES, remedy=_SAME_KIND)
-    if stage == "handshake":
-        return Attempt(Code.UNRESPONSIVE, "the port is open, and the handshake gets no reply", is_timeout=True)
-    if stage == "login" and result == "rejected":
-        return Attempt(Code.LOGIN_FAILED, "the cookie is rejected")
-    if stage == "login":
-        return Attempt(Code.CONNECTION_LOST, "the connection is closed during the handshake")
-    if stage == "tls" and isinstance(result, str):
-        return Attempt(Code.TLS_FAILED, f"TLS failed: {make_printable(result).replace('_', ' ')}")
-    if stage == "certificate":
-        remedy = _NAME_THE_HOST + (_IGNORED_OPTION if result == "true" else "")
-        return Attempt(Code.TLS_FAILED, f"the certificate does not name the host {host}", remedy=remedy)
-    if stage == "identity" and isinstance(result, bytes):
-        name = make_printable(result[:_MAX_NAME].decode(errors="replace"))
-        return Attempt(Code.WRONG_IDENTITY, f"{host} leads it to the node {name}")
+    match stage, result:
+        case "longnames", _:
+            own, other = ("long", "short") if result == "true" else ("short", "long")
+            fact = f"it uses {own} names, and {host} is a {other} name"
+            return Attempt(Code.WRONG_IDENTITY, fact, cause=_MIXED_NAMES, remedy=_SAME_KIND)
+        case "handshake", _:
+            return Attempt(Code.UNRESPONSIVE, "the port is open, and the handshake gets no reply", is_timeout=True)
+        case "login", "rejected":
+            return Attempt(Code.LOGIN_FAILED, "the cookie is rejected")
+        case "login", _:
+            return Attempt(Code.CONNECTION_LOST, "the connection is closed during the handshake")
+        case "tls", str(alert):
+            return Attempt(Code.TLS_FAILED, f"TLS failed: {make_printable(alert).replace('_', ' ')}")
+        case "certificate", _:
+            remedy = _NAME_THE_HOST + (_IGNORED_OPTION if result == "true" else "")
+            return Attempt(Code.TLS_FAILED, f"the certificate does not name the host {host}", remedy=remedy)
+        case "identity", bytes(raw_name):
+            name = make_printable(raw_name[:_MAX_NAME].decode(errors="replace"))
+            return Attempt(Code.WRONG_IDENTITY, f"{host} leads it to the node {name}")
     return None
