@@ -122,7 +122,7 @@ def format_start_options(options: Mapping[str, str], voters: Collection[MemberSe
     etcd exits if a setting is both a flag and a variable, and ignores both if it has a configuration file.
     """
     lines = [one.command_line for one in voters if one.command_line]
-    flags = {key[len("ETCD_") :].lower().replace("_", "-"): value for key, value in options.items()}
+    flags = {key.removeprefix("ETCD_").lower().replace("_", "-"): value for key, value in options.items()}
     if not lines or any(line.has_urls for line in lines):
         return " ".join(f"--{name}{'=' if value == 'true' else ' '}{value}" for name, value in flags.items())
     if all(line.has_config_file for line in lines):

@@ -8,7 +8,7 @@ Keys travel directly between the two nodes. The driver holds only the key names,
 
 import re
 from collections.abc import Iterable, Iterator, Sequence, Set
-from itertools import accumulate, groupby
+from itertools import accumulate, batched, groupby
 from typing import Any, NamedTuple
 
 from .connection import (
@@ -161,9 +161,7 @@ class KeyTransfer:
         measured: list[Key] = []
         for database, group in groupby(keys, key=lambda key: key.database):
             await self._check_database(database)
-            same = list(group)
-            for start in range(0, len(same), _SIZES_PER_PIPELINE):
-                part = same[start : start + _SIZES_PER_PIPELINE]
+            for part in batched(group, _SIZES_PER_PIPELINE, strict=False):
                 sizes = await self._measure_names(database, [key.name for key in part])
                 measured += [Key(database, key.slot, key.name, sizes[key.name]) for key in part]
         return measured

@@ -176,4 +176,4 @@ def _dataset_bytes(info: Info) -> int:
 
 def _count_calls(info: Info) -> dict[str, int]:
     found = ((name, _CALLS.match(text)) for name, text in info.items() if name.startswith("cmdstat_"))
-    return {name[len("cmdstat_") :]: int(calls[1]) for name, calls in found if calls}
+    return {name.removeprefix("cmdstat_"): int(calls[1]) for name, calls in found if calls}

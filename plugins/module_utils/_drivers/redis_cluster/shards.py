@@ -50,7 +50,7 @@ def slot_list(slots: int) -> list[int]:
 
 
 def slot_count(slots: int) -> int:
-    return f"{slots:b}".count("1")
+    return slots.bit_count()
 
 
 def take_highest_numbered_slots(slots: int, count: int) -> int:

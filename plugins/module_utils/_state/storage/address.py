@@ -36,7 +36,7 @@ def parse_address(memory: str) -> KubernetesAddress | None:
         return None
     if not memory.startswith(SCHEME):
         raise OptionError("memory", f"is not a supported location. {_FORM}")
-    namespace, _mark, query = memory[len(SCHEME) :].partition("?")
+    namespace, _mark, query = memory.removeprefix(SCHEME).partition("?")
     namespace = namespace.rstrip("/")
     if not is_dns_label(namespace):
         raise OptionError("memory", f"{SCHEME} must be followed by the name of a namespace, such as {SCHEME}ops")
