@@ -34,7 +34,6 @@ the members confirm it, ``Failed`` if no part of it can still take effect, ``Pen
 
 import asyncio
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
-from types import MappingProxyType
 from typing import NamedTuple
 
 from .._model.findings import Code
@@ -85,11 +84,11 @@ class Driver:
     phases: Sequence[ConnectionPhase] = (
         ConnectionPhase("view", "check that the driver can query this node for its member list", "troubleshooting.rst"),
     )
-    last_listed: Mapping[str, Node] = MappingProxyType({})
+    last_listed: Mapping[str, Node] = frozendict()
     """The unlisted members, with the addresses that the source last gave for them."""
     needs_last_addresses = False
     """Whether the member table has no addresses, so that runs store them for ``last_listed``, as for any mesh."""
-    listed_as: Mapping[str, str] = MappingProxyType({})
+    listed_as: Mapping[str, str] = frozendict()
     """The name that discovery last gave each member, by member id. A run sets it before reading the cluster."""
     known_revision: DataRevision | None = None
     """The highest revision that was stored before the cluster is read. A run sets it, like ``listed_as``."""

@@ -17,7 +17,7 @@ A driver passes its rules to :class:`TableDriver` and implements three methods: 
 
 import asyncio
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Set
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
 
@@ -89,7 +89,7 @@ class ClusterReading[R: MemberReport]:
 
     observation: Observation
     members: Sequence[Member] = ()
-    responding: Mapping[str, tuple[Node, R]] = field(default_factory=dict)
+    responding: Mapping[str, tuple[Node, R]] = frozendict()
 
 
 class BaseTableDriver[R: MemberReport](Driver):

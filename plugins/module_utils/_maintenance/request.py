@@ -4,7 +4,6 @@
 """The input of one call of the module ``maintenance``."""
 
 from collections.abc import Mapping, Sequence
-from types import MappingProxyType
 from typing import NamedTuple
 
 
@@ -30,7 +29,7 @@ class MaintenanceRequest(NamedTuple):
     holder: str = ""
     check_mode: bool = False
     is_machine: bool = False
-    machines: Mapping[str, Sequence[str]] = MappingProxyType({})
+    machines: Mapping[str, Sequence[str]] = frozendict()
     batch: Sequence[str] | None = None
     take_over: bool = False
     leader_first: bool = False
@@ -39,4 +38,4 @@ class MaintenanceRequest(NamedTuple):
     rolling: str = ""
     expect_restart: bool = True
     tasks_changed: bool = False
-    run_ids: Mapping[str, str | None] = MappingProxyType({})
+    run_ids: Mapping[str, str | None] = frozendict()

@@ -4,7 +4,6 @@
 """Determines which members one call of the module ``maintenance`` is about. No I/O."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from types import MappingProxyType
 from typing import NamedTuple
 
 from .._model.errors import OptionError
@@ -33,8 +32,8 @@ class Selection(NamedTuple):
     required: tuple[str, ...] = ()
     neighbours: tuple[str, ...] = ()
     batch: frozenset[str] = frozenset()
-    identities: Mapping[str, MaintenanceRecord] = MappingProxyType({})
-    current_names: Mapping[str, str] = MappingProxyType({})
+    identities: Mapping[str, MaintenanceRecord] = frozendict()
+    current_names: Mapping[str, str] = frozendict()
     included: tuple[str, ...] = ()
     targets: tuple[str, ...] = ()
 

@@ -4,7 +4,6 @@
 """What a driver may add to the reports on a member table. The reports show it without knowing the driver."""
 
 from collections.abc import Callable, Mapping, Sequence
-from types import MappingProxyType
 from typing import NamedTuple
 
 from .results import MemberResult
@@ -59,9 +58,9 @@ class TableDisplay(NamedTuple):
     ``outage``: replaces the number of tolerated failures.
     """
 
-    ranks: Mapping[str, int] = MappingProxyType({})
-    cells: Mapping[str, Mapping[str, str]] = MappingProxyType({})
-    notices: Mapping[str, str] = MappingProxyType({})
+    ranks: Mapping[str, int] = frozendict()
+    cells: Mapping[str, Mapping[str, str]] = frozendict()
+    notices: Mapping[str, str] = frozendict()
     summary: str = ""
     outage: str = ""
     data_bar: Bar | None = None

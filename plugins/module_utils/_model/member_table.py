@@ -7,7 +7,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import accumulate
-from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from .findings import Finding, Refusal
@@ -116,7 +115,7 @@ class MemberDetails(NamedTuple):
     lag: int | None = None
     holds: Mapping[str, int] | None = None
     raft_index: int | None = None
-    extra: Mapping[str, Any] = MappingProxyType({})
+    extra: Mapping[str, Any] = frozendict()
 
 
 class DataRevision(NamedTuple):
@@ -171,11 +170,11 @@ class MemberTable:
     leader: str | None = None
     blocker: Refusal | None = None
     missing: frozenset[str] = frozenset()
-    foreign_nodes: Mapping[str, Finding] = field(default_factory=dict)
+    foreign_nodes: Mapping[str, Finding] = frozendict()
     needs_leader: bool = True
     joinable: frozenset[str] = frozenset()
-    unjoinable: Mapping[str, Refusal] = field(default_factory=dict)
-    unremovable: Mapping[str, Refusal] = field(default_factory=dict)
+    unjoinable: Mapping[str, Refusal] = frozendict()
+    unremovable: Mapping[str, Refusal] = frozendict()
     faults: tuple[Finding, ...] = ()
     in_progress: Finding | None = None
     fails_over: bool = False
@@ -184,9 +183,9 @@ class MemberTable:
     cluster_id: str | None = None
     established: bool = True
     notes: tuple[Finding, ...] = ()
-    details: Mapping[str, MemberDetails] = field(default_factory=dict, compare=False)
-    member_lists: Mapping[str, frozenset[str]] = field(default_factory=dict)
-    extra: Mapping[str, Any] = field(default_factory=dict)
+    details: Mapping[str, MemberDetails] = field(default=frozendict(), compare=False)
+    member_lists: Mapping[str, frozenset[str]] = frozendict()
+    extra: Mapping[str, Any] = frozendict()
     driver_data: Any = None
     fork_peer: str = ""
     revision: DataRevision | None = field(default=None, compare=False)

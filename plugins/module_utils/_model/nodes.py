@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from functools import cached_property
-from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from .findings import Code, Finding
@@ -62,7 +61,7 @@ class Node(NamedTuple):
     name: str
     address: str | None = None
     state: str = READY
-    attributes: Mapping[str, Any] = MappingProxyType({})
+    attributes: Mapping[str, Any] = frozendict()
     port: int | None = None
     port_is_hint: bool = False
     scheme: str | None = None

@@ -106,11 +106,11 @@ class Observation:
     """
 
     views: Mapping[str, View]
-    unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
+    unreachable: Mapping[str, Unreachable] = frozendict()
     member_table: MemberTable | None = None
-    incarnations: Mapping[str, str] = field(default_factory=dict, compare=False)
+    incarnations: Mapping[str, str] = field(default=frozendict(), compare=False)
     silent_members: frozenset[str] = frozenset()
-    uptimes: Mapping[str, float] = field(default_factory=dict, compare=False)
+    uptimes: Mapping[str, float] = field(default=frozendict(), compare=False)
     skipped: frozenset[str] = field(default=frozenset(), compare=False)
     is_synchronising: bool = False
     other_applications: frozenset[str] = frozenset()

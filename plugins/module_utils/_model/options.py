@@ -92,7 +92,7 @@ BASENAME_OPTIONS = {"node_basename": Option(check=check_basename), "epmd_port": 
 class Options:
     """The options of one strategy or driver, in validation order."""
 
-    options: Mapping[str, Option] = field(default_factory=dict)
+    options: Mapping[str, Option] = frozendict()
 
     @property
     def names(self) -> frozenset[str]:
@@ -199,7 +199,7 @@ class DriverOptions(Options):
     erlang_names: bool = False
     supported: tuple[str, ...] = ()
     policy: tuple[str, ...] = ()
-    builtin_calls: Mapping[str, list[Any]] = field(default_factory=dict)
+    builtin_calls: Mapping[str, list[Any]] = frozendict()
     keeps_table: bool = False
     takes_extra_sources: bool = False
     joins_published: bool = False
@@ -209,7 +209,7 @@ class DriverOptions(Options):
     check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], None] = accept_any_nodes
     operations: tuple[BaseOperation, ...] = ()
     columns: tuple[Column, ...] = ()
-    metrics: Mapping[str, str] = field(default_factory=dict)
+    metrics: Mapping[str, str] = frozendict()
     display: Callable[[MemberTableResult, Mapping[str, str]], TableDisplay | None] | None = None
 
 
@@ -309,7 +309,7 @@ class Topology:
     disconnect: Sequence[Any] | None = None
     list_nodes: Sequence[Any] | None = None
     paused_until: float | None = None
-    overrides: Mapping[str, Mapping[str, Any]] = field(default_factory=dict, compare=False)
+    overrides: Mapping[str, Mapping[str, Any]] = field(default=frozendict(), compare=False)
     warnings: tuple[str, ...] = ()
 
     @property

@@ -53,22 +53,22 @@ class AbsenceEvidence:
     ``no_timers``: why later runs cannot continue this run's timers, if that must be fixed before they can be of use.
     """
 
-    missing: Mapping[str, float] = field(default_factory=dict)
+    missing: Mapping[str, float] = frozendict()
     samples: str = ""
-    elapsed: Mapping[str, float] = field(default_factory=dict)
-    claimed: Mapping[str, str] = field(default_factory=dict)
-    known: Mapping[str, str] = field(default_factory=dict)
+    elapsed: Mapping[str, float] = frozendict()
+    claimed: Mapping[str, str] = frozendict()
+    known: Mapping[str, str] = frozendict()
     clock: Callable[[float], str] | None = field(default=None, repr=False, compare=False)
     state_problem: str = ""
     no_timers: str = ""
-    ran_on: Mapping[str, str] = field(default_factory=dict)
+    ran_on: Mapping[str, str] = frozendict()
     old_side: frozenset[str] = frozenset()
-    stopped: Mapping[str, float] = field(default_factory=dict)
+    stopped: Mapping[str, float] = frozendict()
     returned: frozenset[str] = frozenset()
     never_listed: frozenset[str] = frozenset()
     cached_for: float = 0.0
     once_listed: frozenset[str] = frozenset()
-    aliases: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    aliases: Mapping[str, frozenset[str]] = frozendict()
 
     def seconds_absent(self, name: str) -> float:
         """Return the node's seconds of absence from the source that count towards ``policy.absent_for``, or 0."""

@@ -105,12 +105,12 @@ class ReplicationState:
     drained: frozenset[str] = frozenset()
     problem: str = ""
     problem_reason: Reason = Reason.NO_ANSWER
-    lag_causes: Mapping[str, str] = field(default_factory=dict)
+    lag_causes: Mapping[str, str] = frozendict()
     risks: tuple[StopRisk, ...] = ()
     start_risks: tuple[StopRisk, ...] = ()
     joint_risks: Callable[[Set[str]], Iterable[StopRisk]] | None = field(default=None, compare=False)
     maybe_running: frozenset[str] = frozenset()
-    cut_off_causes: Mapping[str, str] = field(default_factory=dict)
+    cut_off_causes: Mapping[str, str] = frozendict()
     restart_first: frozenset[str] = frozenset()
 
 

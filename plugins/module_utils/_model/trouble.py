@@ -46,11 +46,11 @@ class Checkup(NamedTuple):
     members, and the UID of each listed pod.
     """
 
-    symptoms: Mapping[str, Symptom] = {}
+    symptoms: Mapping[str, Symptom] = frozendict()
     healthy: frozenset[str] = frozenset()
     excused: frozenset[str] = frozenset()
     outsiders: frozenset[str] = frozenset()
-    pods: Mapping[str, str] = {}
+    pods: Mapping[str, str] = frozendict()
 
 
 class Timer(NamedTuple):
@@ -82,7 +82,7 @@ class Troubles(NamedTuple):
     ``relapses``: how often each subject has recently been in trouble, and when it was last found sick.
     """
 
-    timers: Mapping[str, Timer] = {}
-    crashes: Mapping[str, Series] = {}
-    announced: Mapping[str, OpenTrouble] = {}
-    relapses: Mapping[str, Series] = {}
+    timers: Mapping[str, Timer] = frozendict()
+    crashes: Mapping[str, Series] = frozendict()
+    announced: Mapping[str, OpenTrouble] = frozendict()
+    relapses: Mapping[str, Series] = frozendict()

@@ -8,7 +8,6 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from hashlib import sha256
-from types import MappingProxyType
 from typing import NamedTuple
 from urllib.parse import quote, unquote
 
@@ -60,7 +59,7 @@ def render_page(
     title: str,
     time: str,
     refresh: int = 0,
-    commands: Mapping[str, str] = MappingProxyType({}),
+    commands: Mapping[str, str] = frozendict(),
     definitions: Definitions = NO_DEFINITIONS,
     old: str = "",
 ) -> str:

@@ -8,7 +8,7 @@ its address. A match by address can prevent the removal of a member, but never c
 """
 
 from collections.abc import Iterable, Mapping, Sequence, Set
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache, partial
 from typing import NamedTuple
 
@@ -138,19 +138,19 @@ class ClusterSnapshot[R: MemberReport]:
 
     main: R
     reports: Mapping[str, R]
-    others: Mapping[str, R] = field(default_factory=dict)
-    foreign_nodes: Mapping[str, R] = field(default_factory=dict)
-    silent: Mapping[str, Set[str]] = field(default_factory=dict)
-    addresses: Mapping[str, Set[str]] = field(default_factory=dict)
-    connected: Mapping[str, Set[str]] = field(default_factory=dict)
+    others: Mapping[str, R] = frozendict()
+    foreign_nodes: Mapping[str, R] = frozendict()
+    silent: Mapping[str, Set[str]] = frozendict()
+    addresses: Mapping[str, Set[str]] = frozendict()
+    connected: Mapping[str, Set[str]] = frozendict()
     lost: Set[str] = frozenset()
-    ports: Mapping[str, PortsAndHostsForMatching] = field(default_factory=dict)
-    refusing: Mapping[str, Node] = field(default_factory=dict)
-    listed_as: Mapping[str, str] = field(default_factory=dict)
-    endpoints: Mapping[str, Node] = field(default_factory=dict)
-    unresponsive: Mapping[str, Node] = field(default_factory=dict)
+    ports: Mapping[str, PortsAndHostsForMatching] = frozendict()
+    refusing: Mapping[str, Node] = frozendict()
+    listed_as: Mapping[str, str] = frozendict()
+    endpoints: Mapping[str, Node] = frozendict()
+    unresponsive: Mapping[str, Node] = frozendict()
     broken_links: tuple[Finding, ...] = ()
-    known_as: Mapping[str, str] = field(default_factory=dict)
+    known_as: Mapping[str, str] = frozendict()
 
     def with_reports(self, changed: Mapping[str, R]) -> ClusterSnapshot[R]:
         """Return a copy in which these reports, given by member id, replace the earlier reports."""

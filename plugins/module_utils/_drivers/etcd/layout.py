@@ -4,7 +4,7 @@
 """Derives the URLs and etcd flags for a new or moved member from the existing members' URLs. No I/O."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence, Set
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -55,7 +55,7 @@ class MemberUrlGuesser:
     config: Mapping[str, Any]
     members: Sequence[Member] = ()
     examples: Sequence[tuple[Node, Member]] = ()
-    addresses: Mapping[str, Set[str]] = field(default_factory=dict)
+    addresses: Mapping[str, Set[str]] = frozendict()
     http_port: GrpcAndHttpPorts | None = None
     voters: Sequence[MemberSettings] = ()
 

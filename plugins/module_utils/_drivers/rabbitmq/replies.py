@@ -73,10 +73,10 @@ class ReplicaStatus:
 
     lacking: frozenset[str] = frozenset()
     problems: tuple[ReplicaProblem, ...] = ()
-    held: Mapping[str, Mapping[str, int]] = field(default_factory=dict, compare=False)
-    incoming: Mapping[str, int] = field(default_factory=dict, compare=False)
+    held: Mapping[str, Mapping[str, int]] = field(default=frozendict(), compare=False)
+    incoming: Mapping[str, int] = field(default=frozendict(), compare=False)
     tolerance: int | None = None
-    obstacles: Mapping[str, tuple[HandOnObstacle, ...]] = field(default_factory=dict, compare=False)
+    obstacles: Mapping[str, tuple[HandOnObstacle, ...]] = field(default=frozendict(), compare=False)
     error: str = ""
 
 

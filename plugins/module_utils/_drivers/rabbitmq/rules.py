@@ -9,7 +9,6 @@ cluster keeps its quorum and loses no data.
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from types import MappingProxyType
 from typing import NamedTuple
 
 from ..._model.findings import Refusal
@@ -36,8 +35,8 @@ class QueueFacts(NamedTuple):
     needs_replicas: frozenset[str]
     to_copy: Mapping[str, str]
     restorable: frozenset[str] = frozenset()
-    must_wait: Mapping[str, str] = MappingProxyType({})
-    passwords: Mapping[str, tuple[str, ...]] = MappingProxyType({})
+    must_wait: Mapping[str, str] = frozendict()
+    passwords: Mapping[str, tuple[str, ...]] = frozendict()
 
 
 @dataclass(frozen=True)

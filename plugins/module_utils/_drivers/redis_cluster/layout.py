@@ -35,16 +35,16 @@ class Layout:
 
     members: Mapping[str, ShardMember]
     desired: frozenset[str] = frozenset()
-    newcomers: Mapping[str, ShardMember] = field(default_factory=dict)
+    newcomers: Mapping[str, ShardMember] = frozendict()
     uncovered: int = 0
     unassigned: int = 0
     cut_off: tuple[str, ...] = ()
     interrupted: Migration | None = None
     resharding: str = ""
     unsettled: str = ""
-    servers: Mapping[str, Server] = field(default_factory=dict, compare=False)
+    servers: Mapping[str, Server] = field(default=frozendict(), compare=False)
     accept_eviction: bool = False
-    older_copies: Mapping[str, str] = field(default_factory=dict)
+    older_copies: Mapping[str, str] = frozendict()
     accept_loss: tuple[str, ...] = ()
     terminating: frozenset[str] = frozenset()
     may_return: frozenset[str] = frozenset()

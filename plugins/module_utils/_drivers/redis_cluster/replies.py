@@ -5,7 +5,7 @@
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 from typing import Any, NamedTuple
 
@@ -135,8 +135,8 @@ class NodeReport(MemberReport):
     ``why_writes_are_unchecked``: for a primary, why ``holds_writes`` could not be determined.
     """
 
-    lines: Mapping[str, ClusterNodesLine] = field(default_factory=dict)
-    info: Mapping[str, str] = field(default_factory=dict)
+    lines: Mapping[str, ClusterNodesLine] = frozendict()
+    info: Mapping[str, str] = frozendict()
     is_ok: bool = False
     keys: int = 0
     jobs: tuple[MigrationJob, ...] = ()
@@ -152,7 +152,7 @@ class NodeReport(MemberReport):
     stray_keys: StrayKeys | None = None
     why_jobs_are_unknown: str = ""
     why_keys_are_unchecked: str = ""
-    libraries: Mapping[str, bytes] | None = field(default_factory=dict)
+    libraries: Mapping[str, bytes] | None = frozendict()
     holds_writes: bool = False
     why_writes_are_unchecked: str = ""
 
