@@ -19,7 +19,8 @@ from .mutant import Mutant, find_mutants
 from .runner import HUNG, KILLED, SURVIVED, Runner
 from .scope import ONLY_FUNCTIONS, SOURCES, tests_by_source
 
-_PYTEST = "-qq --tb=no --assert=plain --capture=sys --timeout=0 --reruns=0 -p no:cacheprovider"
+_PYTEST = "-qq --tb=no --assert=plain --capture=sys --timeout=0 --reruns=0 -p no:cacheprovider -p no:xdist"
+"""With xdist, pytest-rerunfailures starts a thread, which makes each fork unsafe."""
 _SELECTION = ("-k", "not _is_fast")
 """Tests of speed are slow, and on a busy machine they would kill a mutant by chance."""
 
@@ -48,6 +49,7 @@ def main() -> int:
     parser.add_argument("--functions", nargs="+", default=["*"], help="only these functions, such as 'Lease.*'")
     parser.add_argument("--since", metavar="COMMIT", help="only the functions that have changed since this commit")
     parser.add_argument("--tests", nargs="+", help="only these test files")
+    parser.add_argument("--stale", action="store_true", help="only list the entries whose mutants no longer exist")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="mutants to run at once")
     options = parser.parse_args()
     sources = {}
@@ -74,6 +76,8 @@ def main() -> int:
     stale = {entry for entry in listed if SOURCES / entry.file not in unselected} - valid
     for entry in sorted(stale):
         print(f"# Listed in {DIRECTORY}, but no longer exists:\n{entry.format()}")
+    if options.stale:
+        return 1 if stale else 0
     chosen = [one for one in existing if any(fnmatchcase(one.key.function, name) for name in options.functions)]
     if options.since:
         chosen = [one for one in chosen if one.key.function in changed[one.path]]

@@ -11,10 +11,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from cosmic_ray.ast import ast_nodes, get_ast
+from cosmic_ray.ast import ast_nodes
 from parso.tree import NodeOrLeaf
 
 from .operators import OPERATORS
+from .parsing import Position, Source
 from .scope import SOURCES
 
 
@@ -40,25 +41,35 @@ class Mutant:
 
 
 def find_mutants(path: Path) -> Iterator[Mutant]:
-    source = path.read_text()
-    lines = source.splitlines(keepends=True)
+    source = Source(path)
+    lines = source.lines
     seen: Counter[Key] = Counter()
-    sources = {source}
-    for node in filter(_is_decision, ast_nodes(get_ast(source))):
-        (first, start), (last, end) = node.start_pos, node.end_pos
+    sources = {source.text}
+    for function, (first, start), (last, end), text, span in _edits(source):
+        changed = lines[first - 1][:start] + text + lines[last - 1][end:]
+        padding = "\n" * (last - first - text.count("\n"))
+        mutated = "".join((*lines[: first - 1], changed, padding, *lines[last:]))
+        if mutated in sources:
+            continue
+        sources.add(mutated)
+        original = "".join(lines[first - 1 : last])
+        key = Key(str(path.relative_to(SOURCES)), function, _one_line(original), _one_line(changed))
+        seen[key] += 1
+        yield Mutant(key._replace(occurrence=seen[key]), path, mutated, span)
+
+
+def _edits(source: Source) -> Iterator[tuple[str, Position, Position, str, range]]:
+    """Yield the function, start, end and new text of each fault, and the lines that a test must run to notice it."""
+    tree = source.parse()
+    for node in filter(_is_decision, ast_nodes(tree)):
+        around = node if node.parent.type == "if_stmt" else node.parent
+        span = range(around.start_pos[0], node.end_pos[0] + 1)
         for text in _replacements(node):
-            changed = lines[first - 1][:start] + text + lines[last - 1][end:]
-            padding = "\n" * (last - first - text.count("\n"))
-            mutated = "".join((*lines[: first - 1], changed, padding, *lines[last:]))
-            if mutated in sources:
-                continue
-            sources.add(mutated)
-            original = "".join(lines[first - 1 : last])
-            key = Key(str(path.relative_to(SOURCES)), _function_name(node), _one_line(original), _one_line(changed))
-            seen[key] += 1
-            around = node.parent
-            span = range(around.start_pos[0], last + 1) if around.type != "if_stmt" else range(first, last + 1)
-            yield Mutant(key._replace(occurrence=seen[key]), path, mutated, span)
+            yield _function_name(node), node.start_pos, node.end_pos, text, span
+    for start, end, text in source.pattern_faults():
+        case = tree.get_leaf_for_position(end, include_prefixes=True).search_ancestor("if_stmt")
+        if _is_decision(case):
+            yield _function_name(case), start, end, text, range(case.start_pos[0], end[0] + 1)
 
 
 def _replacements(node: NodeOrLeaf) -> Iterator[str]:

@@ -45,9 +45,11 @@ class _Replace(Operator):
 
 
 class FixCondition(_Replace):
-    """Makes the condition of an ``if`` always true, and always false."""
+    """Makes the condition of an ``if`` or the guard of a ``case`` always true, and always false."""
 
     def texts(self, node: NodeOrLeaf) -> tuple[str, ...]:
+        if node == "...":  # a case without a guard; see parsing.py
+            return ()
         return ("True", "False") if node.get_previous_sibling() in ("if", "elif") else ()
 
 

@@ -55,9 +55,9 @@
   reason: A member has responded, so there is a table. The condition is for the type checker.
 - file: _drivers/table_driver.py
   function: TableDriver.read_cluster
-  original: unreachable = dict(zip(unreachable, await asyncio.gather(*explained))) if unreachable else
-    {}
-  mutated: unreachable = dict(zip(unreachable, await asyncio.gather(*explained))) if True else {}
+  original: unreachable = dict(zip(unreachable, await asyncio.gather(*explained), strict=True)) if
+    unreachable else {}
+  mutated: unreachable = dict(zip(unreachable, await asyncio.gather(*explained), strict=True)) if True else {}
   reason: Both branches give an empty dictionary.
 - file: _drivers/table_driver.py
   function: TableDriver.read_cluster
