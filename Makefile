@@ -3,9 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-# Each suite of tests/suites/table.py is a target, and so are the first words of its name.
-TARGETS := $(shell python3 -m tests.suites --list targets test ci nightly)
-.PHONY: help demo setup test test-all suites $(TARGETS) bench docs tables version build constraints clean
+COMMANDS := help demo setup test test-all suites bench docs tables version build constraints clean
+# Any other target is a suite of tests/suites/table.py, or the first words of its name.
+TARGETS := $(filter-out $(COMMANDS),$(MAKECMDGOALS))
+.PHONY: $(COMMANDS) $(TARGETS)
 
 # Container images often set this. Every process would then compile its imports again, which distorts the benchmarks.
 unexport PYTHONDONTWRITEBYTECODE
@@ -36,7 +37,7 @@ test-all: ## Run every suite, as root, which takes many hours; WITHOUT leaves so
 	@$(RUN) test ci nightly --without $(WITHOUT)
 
 suites: ## List the suites: when each runs, its servers and its tests
-	@python3 -m tests.suites --list table test ci nightly
+	@python=$$(scripts/setup python) && "$$python" -m tests.suites --list table test ci nightly
 
 $(TARGETS):
 	@scripts/setup test

@@ -28,9 +28,8 @@ if _IS_SEEDED:
 
 @pytest.fixture(autouse=True)
 def _forget_tracked_secrets(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep one test's secrets out of the next test's messages. From 2.22, Ansible tracks them for the whole process."""
-    module = sys.modules.get("ansible.module_utils._internal._secrets")
-    if module:
+    """Keep one test's secrets out of the next test's messages. Ansible tracks them for the whole process."""
+    if module := sys.modules.get("ansible.module_utils._internal._secrets"):
         empty = {"_matcher": module._Fixed4Matcher(), "_secrets": set(), "_forms": set()}
         for name, value in empty.items():
             monkeypatch.setattr(module._secret_masker, name, value)

@@ -36,12 +36,10 @@ jobs:
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
         with:
           persist-credentials: false
-      - name: Install Python for both ansible-core versions
+      - name: Install Python
         uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
         with:
-          python-version: |
-            3.11
-            3.15
+          python-version-file: .python-version
       - name: Start a cluster
         uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc  # v1.14.0
         with:
@@ -49,4 +47,4 @@ jobs:
       - name: Run the Kubernetes tests against the cluster
         run: |
           kind get kubeconfig --name selfheal >"$RUNNER_TEMP/kubeconfig"
-          TEST_KUBECONFIG="$RUNNER_TEMP/kubeconfig" make --keep-going kubernetes-2.19 kubernetes-2.22
+          TEST_KUBECONFIG="$RUNNER_TEMP/kubeconfig" make kubernetes-all

@@ -40,12 +40,10 @@ jobs:
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
         with:
           persist-credentials: false
-      - name: Install Python for both ansible-core versions
+      - name: Install Python
         uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
         with:
-          python-version: |
-            3.11
-            3.15
+          python-version-file: .python-version
       - name: Check that the tag matches the version and that no changelog fragments remain
         run: |
           grep -qx "version: ${GITHUB_REF_NAME#v}" galaxy.yml

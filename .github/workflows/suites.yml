@@ -32,6 +32,10 @@ jobs:
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
         with:
           persist-credentials: false
+      - name: Install Python
+        uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
+        with:
+          python-version-file: .python-version
       - name: List the suites
         id: table
         env:
@@ -55,14 +59,10 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0  # the upgrade test installs an earlier commit
-      - name: Install Python for each ansible-core version
+      - name: Install Python
         uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
         with:
-          python-version: |
-            3.11
-            3.12
-            3.14
-            3.15
+          python-version-file: .python-version
       - name: Upgrade all test dependencies
         if: inputs.upgrade
         run: make constraints

@@ -38,10 +38,10 @@ _TEMPLATE = """.. Copyright (c) 2026, the selfheal.cluster maintainers
 Supported versions
 ==================
 
-The controller needs ansible-core 2.19 or newer. CI uses 2.22 on Python 3.15, and repeats the tests of the plugins and
-playbooks with 2.19 on Python 3.11. The nightly workflow also has 2.20 and 2.21.
+The controller needs Python 3.15 and ansible-core 2.22, or newer versions. Another host that runs the modules, such as
+a bastion, also needs Python 3.15. The cluster's members need no Python.
 
-The modules need Python 3.8 or newer. On 3.8, CI checks that they load.
+The module ``schedule_files`` and the programs for the ``exec`` driver run on a host's system Python, and need 3.9.
 
 Servers
 -------

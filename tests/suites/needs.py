@@ -26,8 +26,7 @@ def _first_words(file: str) -> list[str]:
 
 
 def missing_libraries() -> list[str]:
-    names = ("ansible-core", *_first_words("requirements.txt"))
-    return [name for name in names if not any(metadata.distributions(name=name))]
+    return [name for name in _first_words("requirements.txt") if not any(metadata.distributions(name=name))]
 
 
 def missing_programs() -> list[str]:

@@ -48,11 +48,8 @@ class _Run:
         self.result: Result | None = None
         self._report, self._stored, log = (directory / f"{suite.name}.{kind}" for kind in ("xml", "json", "log"))
         self._report.unlink(missing_ok=True)
-        core = suite.core or os.environ.get("CORE", "")
-        python = ROOT / ".venv" / (f"ansible-{core}" if core else "default") / "bin" / "python"
-        variables = {"CORE": core, "PYTHON": str(python), "WORKERS": str(workers)}
-        setup = "scripts/setup test && " if suite.core else ""  # make setup installs only the oldest and the newest
-        command = setup + suite.shell_command(workers, self._report)
+        variables = {"PYTHON": str(ROOT / ".venv/default/bin/python"), "WORKERS": str(workers)}
+        command = suite.shell_command(workers, self._report)
         self._started = time.monotonic()
         with log.open("w") as output:
             print(f"\n==> {suite.name}", file=output, flush=True)

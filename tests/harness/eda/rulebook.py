@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real ansible-rulebook in the background, with the ansible-core that runs pytest.
+"""A real ansible-rulebook in the background.
 
 with rulebook(ansible, "selfheal.cluster.heal", inventory, heal_pause=1) as running:
     running.wait_for("PLAY RECAP")
@@ -20,14 +20,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ansible.release import __version__
-
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.paths import ROOT
 from tests.harness.waiting import scaled, wait_until
 
-CORE = ".".join(__version__.split(".")[:2])
-BIN = ROOT / ".venv" / f"eda-{CORE}" / "bin"
+BIN = ROOT / ".venv" / "eda" / "bin"
 """A separate environment, because ansible-rulebook pins libraries at versions that conflict with the others."""
 _STARTS_WITHIN = 120
 _ENDS_WITHIN = 30

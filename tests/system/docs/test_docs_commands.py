@@ -31,6 +31,7 @@ from tests.harness.docs import checks
 from tests.harness.docs.code_blocks import GUIDES, SHELL, Block, all_blocks
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
+from tests.suites.__main__ import select
 
 _PYTHON = (ROOT / ".python-version").read_text().strip()
 _BIN = Path(sys.executable).parent
@@ -138,6 +139,8 @@ def _has_options(program: Path, words: list[str], *subcommand: str) -> None:
 def _make(words: list[str], files: PageFiles) -> None:
     done = subprocess.run([words[0], "--dry-run", *words[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
+    # make takes any unknown target for a suite. select() raises an error if there is no such suite.
+    select(re.findall(r"tests\.suites (\S+) --without", done.stdout))
 
 
 def _pip(words: list[str], files: PageFiles) -> None:
