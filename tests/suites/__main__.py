@@ -40,12 +40,12 @@ def select(words: Sequence[str]) -> list[Suite]:
 
 
 def _describe(suite: Suite) -> str:
-    versions = [*suite.servers.items(), *([("ansible-core", suite.core)] if suite.core else [])]
     tests = f"{', '.join(suite.kinds)} in {' '.join(suite.tests)}"
     others = f", except those of {', '.join(one.name for one in suite.leaves)}" if suite.leaves else ""
     marked = f", unless marked {' or '.join(suite.without)}" if suite.without else ""
-    heading = f"{suite.name:32}{STAGES[suite.stage]:20}{', '.join(map(' '.join, versions))}".rstrip()
-    return f"{heading}\n    {suite.command or tests + others + marked}"
+    named = f', long ones only if marked ci_on("{suite.name}")' if suite.is_second_release else ""
+    heading = f"{suite.name:32}{STAGES[suite.stage]:20}{', '.join(map(' '.join, suite.servers.items()))}".rstrip()
+    return f"{heading}\n    {suite.command or tests + others + marked + named}"
 
 
 def _run(suites: Sequence[Suite], resume: bool, workers: int, deadline: float) -> int:
@@ -69,7 +69,7 @@ def main() -> int:
     action = parser.add_mutually_exclusive_group()
     action.add_argument("--resume", action="store_true", help="keep the results of suites that have run to their end")
     action.add_argument("--install", action="store_true", help="only install the servers")
-    action.add_argument("--list", choices=("table", "json", "targets"), help="only list the suites")
+    action.add_argument("--list", choices=("table", "json"), help="only list the suites")
     arguments = parser.parse_args()
     workers = os.environ.get("TEST_WORKERS") or str(_WORKERS_PER_CORE * len(os.sched_getaffinity(0)))
     try:
@@ -81,13 +81,10 @@ def main() -> int:
         parser.error("--without leaves no suite")
     if not workers.isdigit() or not int(workers):
         parser.error(f"TEST_WORKERS must be a number from 1, not {workers}")
-    names = [suite.name for suite in suites]
     if arguments.list == "table":
         print("\n".join(map(_describe, suites)))
     elif arguments.list == "json":
-        print(json.dumps(names))
-    elif arguments.list == "targets":
-        print(*sorted({name.rsplit("-", cut)[0] for name in names for cut in range(name.count("-") + 1)}))
+        print(json.dumps([suite.name for suite in suites]))
     elif arguments.install:
         commands = dict.fromkeys(suite.with_servers("true") for suite in suites)
         return max(subprocess.run(["bash", "-c", one], cwd=ROOT, check=False).returncode for one in commands)

@@ -24,7 +24,7 @@ _TIMEOUT = pytest.StashKey[object]()
 
 def suites_of(item: pytest.Item, among: Iterable[Suite] = SUITES.values()) -> list[Suite]:
     """Return the suites that run a test."""
-    file, marks = item.nodeid.partition("::")[0], {mark.name for mark in item.iter_markers()}
+    file, marks = item.nodeid.partition("::")[0], {mark.name: mark.args for mark in item.iter_markers()}
     return [suite for suite in among if suite.has(file, marks)]
 
 

@@ -4,7 +4,7 @@
 """One row of the table of suites: which tests it has, and the command that runs them."""
 
 import shlex
-from collections.abc import Set
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -27,11 +27,11 @@ class Suite:
     :param tests: directories, files and patterns below ``tests``. They start in this order, so put slow files first.
     :param kinds: the kinds of tests to take from those files.
     :param without: the marks of tests to leave out.
+    :param is_second_release: whether the suite takes a long test only if the test's mark ``ci_on`` names the suite.
     :param leaves: the suites whose tests this one does not repeat.
     :param servers: the release series of each server that comes from conda-forge, or from the release ``debian``.
         All other servers are the ones that ``make setup`` installs.
     :param packages: further Debian packages.
-    :param core: the version of ansible-core. The default is the newest that is installed.
     :param workers: how many tests may run at once. They count towards the limit of the whole run.
     :param prefix: words before the command, such as variables or a program that provides a server.
     :param options: further options for pytest.
@@ -43,11 +43,11 @@ class Suite:
     tests: tuple[str, ...] = ()
     kinds: tuple[str, ...] = ("main", "long")
     without: tuple[str, ...] = ()
+    is_second_release: bool = False
     leaves: tuple[Suite, ...] = ()
     servers: dict[str, str] = field(default_factory=dict)
     debian: str = ""
     packages: tuple[str, ...] = ()
-    core: str = ""
     workers: int = 1
     prefix: str = ""
     options: str = ""
@@ -60,11 +60,16 @@ class Suite:
         files = (file for path in found for file in (sorted(path.rglob("test_*.py")) if path.is_dir() else [path]))
         return dict.fromkeys(str(file.relative_to(ROOT)) for file in files)
 
-    def has(self, file: str, marks: Set[str]) -> bool:
-        """Return True if the suite runs a test in this file with these marks."""
+    def has(self, file: str, marks: Mapping[str, Sequence[object]]) -> bool:
+        """Return True if the suite runs a test in this file. ``marks`` has the arguments of each of its marks."""
         kind = next((kind for kind in KINDS if kind in marks), "main")
-        if file not in self.files or kind not in self.kinds or not marks.isdisjoint(self.without):
+        if file not in self.files or kind not in self.kinds or marks.keys() & self.without:
             return False
+        if self.stage == CI and kind == "long":
+            if "ci_on" in marks:
+                return self.name in marks["ci_on"]
+            if self.is_second_release:
+                return False
         return not any(other.has(file, marks) for other in self.leaves)
 
     @property

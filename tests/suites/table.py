@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The table that decides which test runs when, and on which server. ``make suites`` prints it.
 
-The Makefile, ``.ci/run`` and the workflows all read it. Suites start in this order, so slow ones come first.
+The Makefile, ``.ci/run`` and the workflows all read it. Whenever workers are free, the first suite that fits starts.
 """
 
 from dataclasses import replace
@@ -11,7 +11,6 @@ from dataclasses import replace
 from tests.suites.servers import SOFTWARE
 from tests.suites.suite import CI, KINDS, NIGHTLY, TEST, Suite
 
-_OLDEST, _NEWEST = "2.19", "2.22"
 _EVERY_WORKER = 64
 _NOX = ".venv/nox/bin/nox --session"
 _SOAK = "scripts/soak --jobs $WORKERS"
@@ -47,10 +46,9 @@ _kubernetes = Suite(
     workers=2,
     prefix="scripts/with-kubernetes",
 )
-_all_kubernetes = replace(_kubernetes, stage=NIGHTLY, kinds=KINDS[1:])
-# This mostly waits for the delay of a removal. With one worker, it starts early, beside the other suites.
+_all_kubernetes = replace(_kubernetes, name="kubernetes-all", stage=NIGHTLY, kinds=KINDS[1:])
+# This mostly waits for the delay of a removal.
 _story = Suite("story", CI, ("system/story",))
-_faults = Suite("faults", CI, ("faults",), workers=3)
 _rabbitmq = Suite("rabbitmq-3.10", CI, (*_BROKERS, "system/rabbitmq"), kinds=("long",), workers=3)
 _redis = Suite("redis-7.0", CI, ("system/redis_cluster",), kinds=("long",), workers=3, options="--dist=worksteal")
 _erlang = Suite("erlang", CI, ("system/erlang/test_erlang_harm.py", "system/erlang"), kinds=("long",), workers=3)
@@ -72,12 +70,33 @@ _long = Suite(
     leaves=(_kubernetes, _story, _rabbitmq, _redis, _erlang, _etcd),
     workers=3,
 )
-_newer_redis = replace(
+_khepri = Suite(
+    "rabbitmq-4.2",
+    CI,
+    (
+        *_BROKERS,
+        # test_rabbitmq_mnesia_settings.py tests features that this release lacks.
+        *(
+            f"system/rabbitmq/test_rabbitmq_{part}.py"
+            for part in ("rolling", "settings", "advice", "replacement", "tolerance")
+        ),
+        "system/erlang/test_member_tables.py",
+        "faults/test_rabbitmq.py",
+    ),
+    is_second_release=True,
+    servers={"RabbitMQ": "4.2"},
+    workers=3,
+    prefix="TEST_KHEPRI=1",
+)
+_redis_8 = replace(
     _redis,
+    name="redis-8",
     tests=("faults/test_redis_cluster.py", "system/redis_cluster"),
     kinds=("main", "long"),
-    without=("one_release",),
+    is_second_release=True,
+    servers={"Redis": "8"},
 )
+_valkey = replace(_redis_8, name="valkey-9", servers={"Valkey": "9"})
 _patroni = Suite("patroni-writes", CI, ("patroni",), kinds=("long",), workers=2)
 _galera = Suite("galera-writes", CI, ("galera",), kinds=("long",), packages=_GALERA, workers=2)
 
@@ -103,35 +122,22 @@ _TABLE = (
     Suite("lint", TEST, command=f"{_NOX} lint"),
     _main,
     # --- CI: the tests in which a member, data or an exit code is at stake, and the pages for a new user ---
+    # The slowest suites come first. The short ones with few workers come last, and keep all cores busy until the end.
     _long,
+    _rabbitmq,
+    _redis,
+    _erlang,
+    Suite("faults", CI, ("faults",), workers=3),
+    _khepri,
     Suite("mongodb", CI, ("mongodb",), servers={"MongoDB": "8.0"}, workers=3, options="--dist=worksteal"),
+    _story,
+    _kubernetes,
+    _etcd,
+    _redis_8,
+    _valkey,
     # The collection changes no member of these two, so CI runs only their main tests against lost writes.
     _patroni,
     _galera,
-    _rabbitmq,
-    Suite(
-        "rabbitmq-4.2",
-        CI,
-        (
-            *_BROKERS,
-            "system/rabbitmq/test_rabbitmq_rolling.py",
-            "system/rabbitmq/test_rabbitmq_settings.py",
-            "system/erlang/test_member_tables.py",
-            "faults/test_rabbitmq.py",
-        ),
-        servers={"RabbitMQ": "4.2"},
-        workers=3,
-        prefix="TEST_KHEPRI=1",
-    ),
-    _faults,
-    _erlang,
-    _etcd,
-    _redis,
-    replace(_newer_redis, name="redis-8", servers={"Redis": "8"}),
-    replace(_newer_redis, name="valkey-9", servers={"Valkey": "9"}),
-    _kubernetes,
-    _story,
-    replace(_story, name=f"story-{_OLDEST}", core=_OLDEST),
     # This seed isolates a member, cuts a link, replaces a server, and runs two controllers at once.
     Suite("replay-tables", CI, workers=2, command=f"{_SOAK} etcd rabbitmq --seeds 32 --steps 8"),
     # A deploy that stops the member through which a node joins, a pruned node that reconnects, a join while a lost host
@@ -151,38 +157,21 @@ _TABLE = (
         "--replay 'recover unbalance=oversized; recover unbalance=skewed; recover'",
     ),
     Suite("replay-erlang", CI, command=f"{_SOAK} erlang --replay 'list s5 unreachable=s3,s4; recover'"),
-    Suite("sanity", CI, prefix="QUICK_SANITY=1", command=f"{_NOX} sanity-{_OLDEST}"),
+    Suite("sanity", CI, prefix="QUICK_SANITY=1", command=f"{_NOX} sanity"),
     Suite("gates-tarball", CI, ("tarball",)),
-    Suite("molecule", CI, command=f"{_NOX} molecule-{_NEWEST} -- test"),
-    # These use the parts of Ansible that differ between its versions.
-    Suite(
-        f"ansible-{_OLDEST}",
-        CI,
-        ("system/plugins", "system/rolling", "system/runs/test_playbooks.py", "system/runs/test_on_event_loop.py"),
-        kinds=("main",),
-        core=_OLDEST,
-        workers=2,
-    ),
+    Suite("molecule", CI, command=f"{_NOX} molecule -- test"),
     Suite("couchdb", CI, ("couchdb",), servers={"CouchDB": "3.3"}),
     *(Suite(f"gates-{name}", CI, command=f"{_NOX} {name}") for name in ("workflows", "extra-checks", "changelog")),
     # --- Only make test-all: other versions, slow tests of lesser risks, and random inputs ---
-    *(replace(_main, name=f"main-{core}", stage=NIGHTLY, core=core) for core in (_OLDEST, "2.20", "2.21")),
     *(
-        replace(suite, name=f"oldest-{suite.name}", stage=NIGHTLY, core=_OLDEST)
-        for suite in (_long, _rabbitmq, _faults, _erlang, _etcd, _redis)
+        replace(suite, name=f"{suite.name}-rest", stage=NIGHTLY, is_second_release=False, leaves=(suite,))
+        for suite in (_rabbitmq, _khepri, _redis, _redis_8, _valkey)
     ),
-    *(
-        replace(suite, name=f"{suite.name}-{core}", core=core)
-        for core in (_OLDEST, _NEWEST)
-        for suite in (
-            Suite("extended", NIGHTLY, ("system",), kinds=("extended",), leaves=(_all_kubernetes,), workers=2),
-            _all_kubernetes,
-            Suite("systemd", NIGHTLY, ("system",), kinds=("booted",), packages=_BOOTING),
-            Suite("molecule", NIGHTLY, command=f"{_NOX} molecule-{core}"),
-            Suite("gates-sanity", NIGHTLY, command=f"{_NOX} sanity-{core}"),
-            Suite("gates-units", NIGHTLY, command=f"{_NOX} units-{core}"),
-        )
-    ),
+    Suite("extended", NIGHTLY, ("system",), kinds=("extended",), leaves=(_all_kubernetes,), workers=2),
+    _all_kubernetes,
+    Suite("systemd", NIGHTLY, ("system",), kinds=("booted",), packages=_BOOTING),
+    Suite("molecule-all", NIGHTLY, command=f"{_NOX} molecule"),
+    *(Suite(f"gates-{name}", NIGHTLY, command=f"{_NOX} {name}") for name in ("sanity", "units")),
     *(
         Suite(f"gates-{name}", NIGHTLY, workers=3, command=f"{_NOX} {name}")
         for name in ("ansible-lint", "docs", "docs-check", "license-check")

@@ -97,6 +97,7 @@ def test_erlang_driver_does_not_change_a_mesh_that_contains_a_rabbitmq_node(uncl
 
 
 @pytest.mark.parametrize("options", [{}, FENCE, MESH_ONLY], ids=["pruning", "with a fence", "mesh_only"])
+@pytest.mark.ci_on("erlang", "rabbitmq-4.2")
 def test_unlisted_rabbitmq_member_is_not_disconnected(two: list[Rabbit], options: dict[str, Any]) -> None:
     one, other = two
     for check in (True, False):

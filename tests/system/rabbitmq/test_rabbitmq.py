@@ -27,6 +27,7 @@ from tests.harness.waiting import wait_until
 
 
 @pytest.mark.long
+@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
 def test_every_function_that_an_erlang_script_calls_exists_or_is_checked_for_first(rabbits: Rabbits) -> None:
     scripts = {name: text for name, text in vars(generated_scripts).items() if re.fullmatch("[A-Z][A-Z_]+", name)}
     with rabbits(1) as (node,):
@@ -181,6 +182,7 @@ def test_standalone_nodes_with_messages_or_a_crashed_virtual_host_are_not_joined
 
 
 @pytest.mark.long
+@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
 def test_running_member_is_removed_without_losing_a_message(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
@@ -379,6 +381,7 @@ def test_node_that_found_a_stream_directory_at_its_first_boot_is_joined(rabbits:
 
 
 @pytest.mark.long
+@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
 def test_wiped_member_that_the_cluster_reaches_during_its_boot_gets_all_messages(
     rabbits: Rabbits, tmp_path: Path
 ) -> None:
@@ -433,6 +436,7 @@ def test_new_node_takes_the_replicas_of_a_wiped_member_that_is_not_listed(rabbit
 
 
 @pytest.mark.long
+@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
 def test_queues_recover_if_raft_counts_a_second_replica_that_was_deleted(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(2) as nodes:
         cluster(nodes)

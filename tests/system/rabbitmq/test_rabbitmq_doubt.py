@@ -26,6 +26,7 @@ from tests.harness.waiting import wait_until
 
 
 @pytest.mark.long
+@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
 def test_no_member_is_removed_while_it_is_frozen_or_without_a_quorum(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)

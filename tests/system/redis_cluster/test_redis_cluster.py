@@ -81,6 +81,7 @@ def test_redis_cluster_is_created_only_on_request_and_not_in_place_of_a_previous
 
 
 @pytest.mark.long
+@pytest.mark.ci_on("redis-7.0", "valkey-9")
 def test_shard_is_added_and_removed_without_losing_a_write() -> None:
     # Valkey waits for the replicas in each CLUSTER SETSLOT, which takes minutes for 8,192 slots on a busy machine.
     replicas = 0 if server_program() == "valkey-server" else 1

@@ -33,7 +33,6 @@ from tests.harness.waiting import wait_until
 pytestmark = pytest.mark.long
 
 
-@pytest.mark.one_release
 def test_acl_in_the_guide_allows_exactly_the_cluster_commands_that_the_driver_sends() -> None:
     source = "".join(file.read_text() for file in (ROOT / "plugins/module_utils/_drivers/redis_cluster").glob("*.py"))
     sent = {name.lower() for name in re.findall(r'"CLUSTER", "([A-Z]+)"', source)} - {"client"}
@@ -41,6 +40,7 @@ def test_acl_in_the_guide_allows_exactly_the_cluster_commands_that_the_driver_se
 
 
 @pytest.mark.runs("redis_cluster.rst", "user selfheal on")
+@pytest.mark.ci_on("redis-7.0", "redis-8", "valkey-9")
 def test_documented_tls_and_acl_settings_work_and_wrong_settings_are_reported(tmp_path: Path) -> None:
     (rule,) = (block.text for block in guide("redis_cluster") if "user selfheal on" in block)
     assert f"user {guide_acl()}".startswith(" ".join(rule.replace("PASSWORD", PASSWORD).split()))
@@ -159,7 +159,6 @@ def impostor(address: str, reply: bytes) -> Generator[str]:
     [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"+OK\r\n" * 3, b":1\r\n" * 3, b"$99\r\nshort", b"*1\r\n" * 5000],
     ids=["silence", "http", "status", "number", "truncated", "nested"],
 )
-@pytest.mark.one_release
 def test_invalid_or_missing_reply_makes_a_node_unreachable(reply: bytes) -> None:
     with empty_nodes(0) as cluster, impostor(next(cluster.addresses), reply) as name:
         result = cluster.heal([name], create=True, timeout=1)

@@ -159,7 +159,6 @@ def test_node_that_lost_its_configuration_does_not_displace_a_replica_with_its_o
 
 
 @pytest.mark.parametrize("has_tls", [False, True], ids=["plain", "TLS"])
-@pytest.mark.one_release
 def test_bus_port_given_as_the_client_port_is_reported(has_tls: bool, tmp_path: Path) -> None:
     authority = CertificateAuthority(tmp_path)
     ca, client = str(authority.certificate), str(authority.issue("controller"))
@@ -204,7 +203,6 @@ def test_advice_for_a_lost_quorum_keeps_the_keys_of_primaries_without_persistenc
         assert cluster.missing() == []
 
 
-@pytest.mark.one_release
 def test_cause_of_a_broken_replication_link_is_named() -> None:
     with redis_cluster(keys=10) as cluster:
         primary, replica = cluster[0], cluster[3]

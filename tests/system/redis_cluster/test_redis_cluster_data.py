@@ -233,6 +233,7 @@ def test_drain_that_evicted_keys_fails_and_is_not_repeated(cluster: Cluster) -> 
     assert [hold["nodes"] for hold in later["memory"]["holds"]] == [[source.name]]
 
 
+@pytest.mark.ci_on("redis-8")
 def test_evictions_that_clients_cause_are_not_blamed_on_the_move(losses: list[DataLoss]) -> None:
     with cheap_drain() as cluster:
         leave_room(cluster, 3)

@@ -51,7 +51,6 @@ def dialled_host(replica: RedisNode) -> str:
     return str(replica.call("ROLE")[1])
 
 
-@pytest.mark.one_release
 def test_old_ids_of_restarted_pods_do_not_count_towards_max_prune() -> None:
     with redis_cluster() as cluster:
 
@@ -255,6 +254,7 @@ def finish_join(cluster: Cluster, **config: Any) -> None:
     assert "FLUSHALL" not in "".join(map(messages, results))
 
 
+@pytest.mark.ci_on("redis-7.0", "valkey-9")
 def test_join_is_finished_after_the_bus_port_has_been_opened() -> None:
     with redis_cluster(replicas=0) as cluster:
         dead = attach(cluster, cluster.newcomer(), None)
@@ -282,7 +282,6 @@ def test_join_is_finished_after_the_bus_port_has_been_opened() -> None:
         assert cluster.missing() == []
 
 
-@pytest.mark.one_release
 def test_cluster_is_created_after_a_bus_port_has_been_opened() -> None:
     with empty_nodes(3) as cluster:
         closed = max(cluster, key=lambda node: node.id)
@@ -294,6 +293,7 @@ def test_cluster_is_created_after_a_bus_port_has_been_opened() -> None:
         finish_join(cluster, create=True)
 
 
+@pytest.mark.ci_on("valkey-9")
 def test_new_cluster_gives_no_slots_to_the_old_id_of_a_node_that_was_reset() -> None:
     """Valkey can finish a half-made join just before the run resets the node."""
     with empty_nodes(3) as cluster:

@@ -39,6 +39,7 @@ def test_primary_fails_over_when_the_replica_on_its_machine_enters_maintenance()
 
 
 @pytest.mark.parametrize("is_left_behind", [False, True])
+@pytest.mark.ci_on("redis-8")
 def test_primary_fails_over_to_the_replica_on_another_machine(is_left_behind: bool) -> None:
     with redis_cluster(replicas=0) as cluster:
         primary, far = cluster[0], cluster.newcomer()
@@ -68,7 +69,6 @@ def test_primary_fails_over_to_the_replica_on_another_machine(is_left_behind: bo
         assert cluster.missing() == []
 
 
-@pytest.mark.one_release  # newer servers vote in every manual failover
 def test_failover_that_fails_after_a_recent_one_is_not_repeated_at_once() -> None:
     with redis_cluster(configure=two_on_each_machine(loopback_addresses(3))) as cluster:
         primary = cluster[0]
@@ -112,7 +112,6 @@ def test_nodes_that_return_empty_become_replicas_and_the_next_member_may_stop() 
         wait_until(lambda: cluster.heal(cluster, policy)["verdict"] == "whole", 90, "the old ids to be removed")
 
 
-@pytest.mark.one_release
 def test_end_of_maintenance_does_not_build_on_a_cluster_that_replaced_the_known_one() -> None:
     with redis_cluster() as cluster:
         node = cluster[3]

@@ -76,6 +76,7 @@ def test_slots_of_a_killed_run_stay_where_a_person_has_put_them(work: str) -> No
         assert not cluster.heal(cluster, LIVE)["changed"]
 
 
+@pytest.mark.ci_on("redis-7.0", "valkey-9")
 def test_receiver_serves_again_after_a_person_has_failed_over_the_sender_of_a_killed_run() -> None:
     with cheap_drain(replicas=1, keys=0) as cluster:
         target, source, successor = cluster[1], cluster[2], cluster[5]

@@ -159,7 +159,6 @@ def test_rolling_playbook_restarts_every_redis_node_without_losing_a_write(ansib
             assert (sorted(restarted), slots_at_stop, writer.lost()) == (sorted(restarts), [], [])
 
 
-@pytest.mark.one_release
 def test_dead_member_discovered_by_address_is_removed_only_after_the_absent_for_delay() -> None:
     with redis_cluster() as cluster:
         *staying, dead = cluster

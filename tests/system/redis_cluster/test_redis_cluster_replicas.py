@@ -162,6 +162,7 @@ def test_replica_that_applies_nothing_is_not_in_sync_and_gets_no_failover() -> N
         assert "hand_over" in maintenance(cluster, primary, True)["operations"]
 
 
+@pytest.mark.ci_on("valkey-9")
 def test_replica_that_cannot_log_in_to_its_primary_is_reported_with_the_likely_cause() -> None:
     def configure(node: RedisNode) -> None:
         node.options |= {"requirepass": "secret", "masterauth": "secret"}
@@ -179,6 +180,7 @@ def test_replica_that_cannot_log_in_to_its_primary_is_reported_with_the_likely_c
 
 
 @pytest.mark.parametrize("is_other_primary_gone", [False, True])
+@pytest.mark.ci_on("redis-7.0", "redis-8")
 def test_replica_that_copied_another_shard_is_never_advised_for_promotion(is_other_primary_gone: bool) -> None:
     with redis_cluster(configure=lambda node: node.options.update({"cluster-replica-no-failover": "yes"})) as cluster:
         other, lost, replica = cluster[0], cluster[1], cluster[4]
@@ -262,7 +264,6 @@ def test_replica_that_could_not_serve_its_shard_does_not_count() -> None:
         assert "could not save" in why_not_safe_to_stop(result, primary)
 
 
-@pytest.mark.one_release
 def test_cluster_on_one_host_that_announces_a_host_name_is_managed_with_a_warning() -> None:
     def configure(node: RedisNode) -> None:
         node.address, node.port = "127.0.0.1", free_port("127.0.0.1")

@@ -111,7 +111,6 @@ def test_primary_that_has_moved_gives_clients_its_new_address() -> None:
         assert (cluster.heal(cluster)["changed"], cluster.missing()) == (False, [])
 
 
-@pytest.mark.one_release
 def test_advice_to_use_another_copy_after_a_lost_configuration_names_that_copy() -> None:
     with redis_cluster(keys=300, configure=lambda node: node.options.update(PERSISTENCE["aof"])) as cluster:
         for node in cluster:

@@ -41,6 +41,27 @@ def test_ci_runs_every_system_test_unless_a_mark_says_otherwise() -> None:
             assert test.is_in_ci is {"extended", "booted"}.isdisjoint(name for name, _ in test.marks), test.nodeid
 
 
+@pytest.mark.parametrize(
+    ("directory", "releases"),
+    [("redis_cluster", ["redis-7.0", "redis-8", "valkey-9"]), ("rabbitmq", ["rabbitmq-3.10", "rabbitmq-4.2"])],
+)
+def test_ci_runs_a_long_test_on_one_release_or_on_those_that_it_names(directory: str, releases: list[str]) -> None:
+    tests = [test for test in collect() if test.nodeid.startswith(f"tests/system/{directory}/") and test.is_in_ci]
+    assert tests
+    for test in tests:
+        marks = dict(test.marks)
+        expected = marks.get("ci_on", releases[:1]) if "long" in marks else ["main", *releases[1:]]
+        assert {name for name in test.suites if SUITES[name].stage != NIGHTLY} == set(expected), test.nodeid
+        if "mnesia_settings.py" not in test.nodeid and "long" in marks:
+            assert {f"{name}-rest" for name in releases if name not in expected} <= set(test.suites), test.nodeid
+
+
+def test_every_suite_that_a_mark_names_runs_the_test() -> None:
+    for test in collect():
+        if (named := dict(test.marks).get("ci_on")) is not None:
+            assert {name for name in test.suites if SUITES[name].stage != NIGHTLY} == set(named), test.nodeid
+
+
 def test_every_gate_of_nox_is_in_a_suite() -> None:
     listed = subprocess.check_output([ROOT / ".venv/nox/bin/nox", "--list", "--json"], cwd=ROOT)
     commands = {suite.command.rpartition(" ")[2] for suite in SUITES.values()}
@@ -48,7 +69,7 @@ def test_every_gate_of_nox_is_in_a_suite() -> None:
 
 
 def test_word_selects_one_suite_or_else_a_group_or_a_stage() -> None:
-    assert [suite.name for suite in select(["kubernetes", "redis"])] == ["redis-7.0", "redis-8", "kubernetes"]
+    assert [suite.name for suite in select(["kubernetes", "galera"])] == ["kubernetes", "galera-writes", "galera-rest"]
     assert select(["test", CI, NIGHTLY]) == list(SUITES.values())
     with pytest.raises(ValueError, match="no suite red"):
         select(["red"])
