@@ -41,7 +41,8 @@ Supported versions
 The controller needs Python 3.15 and ansible-core 2.22, or newer versions. Another host that runs the modules, such as
 a bastion, also needs Python 3.15. The cluster's members need no Python.
 
-The module ``schedule_files`` and the programs for the ``exec`` driver run on a host's system Python, and need 3.9.
+The role ``schedule`` needs only Python 3.9 to install its files on a host. So does your copy of a
+:doc:`shipped program <extending>`.
 
 Servers
 -------

@@ -37,7 +37,7 @@ def test_target_names_the_python_that_it_needs_and_how_to_install_it(tmp_path: P
     error, from_make = done.stderr.splitlines()
     assert (done.returncode, done.stdout) == (2, "")
     assert "needs Python 3.15" in error
-    assert error.endswith("Run: uv python install 3.15")
+    assert "install micromamba" in error
     assert from_make.startswith("make: ***")
 
 
@@ -45,12 +45,3 @@ def test_help_needs_no_python(tmp_path: Path) -> None:
     done = _make(tmp_path, "help")
     assert (done.returncode, done.stderr) == (0, "")
     assert "make demo" in done.stdout
-
-
-def test_python_that_uv_installed_is_found_although_it_is_not_on_the_path(tmp_path: Path) -> None:
-    installed = tmp_path / ".local/bin/python3.15"
-    installed.parent.mkdir(parents=True)
-    installed.write_text("#!/bin/sh\necho /bin/echo\n")  # the path with which it answers the search
-    installed.chmod(0o755)
-    done = _make(tmp_path, "suites")
-    assert (done.stdout.split()[:2], done.stderr) == (["-m", "tests.suites"], "")
