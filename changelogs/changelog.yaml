@@ -957,6 +957,9 @@ releases:
           a unit.
         - A cookie file with characters outside ASCII is an error, as it is for Erlang.
           Put such a cookie into ``driver_config.cookie``.
+        - A run fails if a value in ``-e`` has an unquoted space. In your own playbook,
+          only the collection's variables count. Ansible cut ``for=2 hours`` to a
+          pause of 2 seconds. Write ``-e "for='2 hours'"``.
         - Durations no longer take nanoseconds, microseconds, months or years, commas,
           "and", or a small unit before a larger one. Such a value is an error; write
           it as ``365d`` or ``1h30m``.
@@ -967,9 +970,6 @@ releases:
         - RabbitMQ - the node of an empty non-durable queue that has consumers may
           stop only if ``policy.accept_loss`` has ``transient:VHOST/NAME``. RabbitMQ
           deletes the queue, and then confirms and drops its messages.
-        - A run fails if a value in ``-e`` has an unquoted space. In your own playbook,
-          only the collection's variables count. Ansible cut ``for=2 hours`` to a
-          pause of 2 seconds. Write ``-e "for='2 hours'"``.
         - '``K8S_AUTH_VERIFY_SSL`` and ``K8S_AUTH_VALIDATE_CERTS`` are read as Ansible
           reads booleans. ``off``, ``n`` and ``f`` now turn the check of the certificate
           off, and an unknown word is an error; set ``true`` or ``false``.'
@@ -1329,3 +1329,23 @@ releases:
       - reports.yml
       - schedule-on-hosts.yml
     release_date: '2027-01-05'
+  3.0.0-a1:
+    changes:
+      breaking_changes:
+        - Every other host that runs the modules needs Python 3.15 too, such as a
+          bastion or the host of a task with its own ``strategy``. Install it there,
+          and set ``ansible_python_interpreter``. The cluster's members still need
+          no Python.
+        - The collection needs Python 3.15 and ansible-core 2.22, and refuses to run
+          with older versions. Upgrade Python first, because the new collection alone
+          would stop an installed schedule. On each controller and on the schedule's
+          host, move the virtual environment aside, make it again at the same path
+          with ``python3.15 -m venv``, and install the latest ansible-core and libraries.
+          Run the role ``schedule`` again with 2.0, and only then install this release.
+          Upgrade an image of your own, and the environment of ansible-rulebook, together
+          with the collection.
+      release_summary: The first part of release 3.0. It needs Python 3.15 and ansible-core
+        2.22.
+    fragments:
+      - python.yml
+    release_date: '2027-01-08'
