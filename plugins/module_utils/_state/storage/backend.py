@@ -149,7 +149,7 @@ class StateBackend(ABC):
     def create_lock(self) -> Lock:
         """Return this run's handle on the topology's lock."""
 
-    def expire_cache[T](self) -> None:  # noqa: B027 - most back ends have no cache
+    def expire_cache(self) -> None:  # noqa: B027 - most back ends have no cache
         """Make the next access see what other runs have written."""
 
     def run_once[T](self, access: Callable[[], T]) -> T:
