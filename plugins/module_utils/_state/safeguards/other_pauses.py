@@ -6,6 +6,7 @@
 A topology gets another state if its name, source, scope or ``memory`` is edited, and if another user runs it.
 """
 
+import threading
 import time
 from collections.abc import Hashable, Iterable, Iterator, Sequence, Set
 from contextlib import suppress
@@ -97,15 +98,21 @@ class _PausedStatesCache:
 
     def __init__(self) -> None:
         self._read: dict[Hashable, tuple[float, list[tuple[str, bytes]]]] = {}
+        self._locks: dict[Hashable, threading.Lock] = {}
 
     def read(self, backend: StateBackend) -> list[tuple[str, bytes]]:
-        known = self._read.get(backend.group)
-        if not known or time.monotonic() - known[0] > _CACHE_LIFETIME:
-            known = time.monotonic(), []
-            with suppress(StateError):
-                states = backend.list_states(exact=False)
-                known[1].extend((one.location, one.content) for one in states if one.content and _PAUSED in one.content)
-            self._read[backend.group] = known
+        """Return the states from a listing that began at most ``_CACHE_LIFETIME`` before this call."""
+        oldest = time.monotonic() - _CACHE_LIFETIME
+        with self._locks.setdefault(backend.group, threading.Lock()):  # the other topologies share this listing
+            known = self._read.get(backend.group)
+            if not known or known[0] < oldest:
+                known = time.monotonic(), []
+                with suppress(StateError):
+                    states = backend.list_states(exact=False)
+                    known[1].extend(
+                        (one.location, one.content) for one in states if one.content and _PAUSED in one.content
+                    )
+                self._read[backend.group] = known
         return known[1]
 
     def close(self) -> None:

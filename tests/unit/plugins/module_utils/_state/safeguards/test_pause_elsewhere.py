@@ -6,6 +6,8 @@
 import json
 import os
 import shutil
+import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from pathlib import Path
 from unittest.mock import Mock
@@ -14,6 +16,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import other_pauses
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.other_pauses import (
     SeenCluster,
     is_same_cluster,
@@ -443,3 +446,22 @@ def test_pause_under_a_new_name_reaches_the_schedule_that_has_the_old_one(tmp_pa
     install(tmp_path, files=[renamed.path])
     renamed.pause()
     assert is_schedule_paused(tmp_path, monkeypatch)
+
+
+def test_topologies_of_a_fleet_share_one_listing_of_the_states(monkeypatch):
+    monkeypatch.setattr(other_pauses, "_CACHE_LIFETIME", 60)
+    backend, cache = Mock(), other_pauses._PausedStatesCache()
+    backend.list_states.side_effect = lambda exact: time.sleep(0.1) or []
+    with ThreadPoolExecutor(20) as pool:
+        list(pool.map(cache.read, [backend] * 20))
+    assert backend.list_states.call_count == 1
+
+
+@pytest.mark.parametrize(("later", "is_seen"), [(1.0, False), (1.001, True)])
+def test_shared_listing_shows_a_new_pause_after_a_second(monkeypatch, later, is_seen):
+    backend, cache, clock = Mock(), other_pauses._PausedStatesCache(), Mock()
+    monkeypatch.setattr(other_pauses, "time", clock)
+    clock.monotonic.return_value, backend.list_states.return_value = 0.0, []
+    assert cache.read(backend) == []
+    clock.monotonic.return_value, backend.list_states.return_value = later, [Mock(content=b'{"pause":[1]}')]
+    assert bool(cache.read(backend)) == is_seen
