@@ -74,7 +74,7 @@ def parse_command_line(variables: bytes, member_id: str) -> CommandLine | None:
     if not is_own or not isinstance(arguments, list) or not all(isinstance(one, str) for one in arguments):
         return None
     given = {}
-    for argument, following in zip(arguments, [*arguments[1:], ""], strict=True):
+    for argument, following in zip(arguments, [*arguments[1:], ""], strict=False):
         if argument.startswith("-"):
             name, has_value, value = argument.lstrip("-").partition("=")
             given[name] = value if has_value else "true" if name in _SWITCHES else following

@@ -70,6 +70,10 @@ def test_command_line_that_is_malformed_or_from_another_member_is_unknown(reply:
     assert parse_command_line(reply, "a1") is None
 
 
+def test_empty_command_line_has_no_flags() -> None:
+    assert parse_command_line(b'{"cmdline": [], "raft.status": {"id": "a1"}}', "a1") == command_line("")
+
+
 @pytest.mark.parametrize(
     ("quotas", "inherited"),
     [(["0", "1000"], None), (["8e+09", "0"], "8000000000"), (["-1", "8e+09"], "-1"), (["NaN", "+Inf"], None)],
