@@ -120,8 +120,9 @@ options:
       - A host is a node if its name or address matches a listed node or a member, or if it is in the topology's group
         C(cluster_NAME). A source such as DNS may omit a node while it starts, so the members of the last run, and those
         that left in the last hour, count too. If a host has listed nodes, only those are awaited.
-      - With such a source, a new host is a node too if at least half of the hosts with the same inventory groups are.
-        For any other host, such as a proxy, the task gives the source 15 seconds, and then continues without it.
+      - With such a source, every host of the play is awaited if any of them is a node, even one that C(--limit) leaves
+        out. Put hosts without a node, such as proxies, into another play. If no host is a node yet, the source gets 15
+        seconds to list one.
       - A failed discovery is retried, as is a run in which no node responds. The task does not wait for removals, or
         for the nodes in O(remove). The time that it waits does not count towards O(policy.absent_for).
       - O(fail_on) tests only the last run. Check mode does not wait, and warns instead of failing.

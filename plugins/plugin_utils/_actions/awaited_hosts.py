@@ -4,21 +4,23 @@
 """Finds the nodes that a task with ``wait_timeout`` waits for, by matching the known nodes to the play's hosts."""
 
 import asyncio
-from collections.abc import Collection, Mapping
-from functools import partial
+from collections.abc import Mapping
+from functools import cached_property, partial
 from typing import Any, NamedTuple
 
 from ansible import constants as C
-from ansible.template import Templar
+from ansible.template import Templar, trust_as_template
 
 from ...module_utils._model.machines import Identity
 from ...module_utils._model.results import AwaitedNode
 from ...module_utils._reconcile.machines import find_machines
-from .._inventory.cluster_file import NODE_GROUP_PREFIX, group_name
+from .._inventory.cluster_file import group_name
 from .._inventory.machines import describe_machines, discovered_node_name
 from .._topology.batch import waits_for_all_hosts
 
 _NOT_LISTED = "the source does not list it"
+_NEVER_LISTED = f"{_NOT_LISTED}. If a host runs no node, such as a proxy, leave it out of the play's hosts"
+_HOSTS_OF_PATTERN = trust_as_template("query('ansible.builtin.inventory_hostnames', *([pattern] | flatten))")
 
 
 class Outstanding(NamedTuple):
@@ -46,7 +48,8 @@ class AwaitedHosts:
         everyone = list(variables["ansible_play_hosts_all"])
         self._later = set(everyone[everyone.index(own) :]).difference(self._current) if is_in_step else set()
         self.has_later_batch = bool(self._later)
-        self._groups: Mapping[str, list[str]] = groups
+        self._pattern, self._is_limited = task.get_play().hosts, bool(variables.get("ansible_limit"))
+        self._templar = templar
         self._outside: dict[str, tuple[str, ...]] = {}
         self._describe_others = partial(describe_machines, set(groups["all"]).difference(everyone), variables, templar)
         self._group = set(groups.get(group_name(topology), ())).intersection(everyone)
@@ -62,10 +65,10 @@ class AwaitedHosts:
         by_host = self._match(nodes)
         unknown = [host for host in self._current if host in self._machines and host not in by_host]
         listed = {name for name, node in nodes.items() if node["is_listed"]}
-        new = [host for host in unknown if may_lag and self._is_like_nodes(host, by_host, nodes)]
-        causes = {f"the node of {host}": _NOT_LISTED for host in new}
-        unknown = [host for host in unknown if host not in new]
-        if not (by_host or new):
+        causes: dict[str, str] = {}
+        if unknown and may_lag and (by_host or self._has_nodes_beyond_limit(nodes)):
+            causes, unknown = {f"the node of {host}": _NEVER_LISTED for host in unknown}, []
+        if not (by_host or causes):
             return Outstanding({name: nodes[name]["cause"] for name in listed if nodes[name]["cause"]}, unknown, False)
         for host in filter(by_host.__contains__, self._current):
             if not by_host[host]:
@@ -76,24 +79,21 @@ class AwaitedHosts:
                     causes[name if host in (name, *self._discovered) else f"{name} on {host}"] = nodes[name]["cause"]
         if unknown and not any(host in self._machines and host not in by_host for host in self._later):
             # Such a host may have a node under another address. On a later host, that node may not be deployed yet.
-            unplaced = listed.difference(*by_host.values())
             unplaced = {name for name in listed.difference(*by_host.values()) if nodes[name]["cause"]}
             causes |= {name: nodes[name]["cause"] for name in unplaced if not self._match_outside(nodes)[name]}
         later = frozenset(name for host in self._later for name in by_host.get(host, ()))
         return Outstanding(causes, unknown, True, later)
 
-    def _is_like_nodes(self, host: str, by_host: Collection[str], nodes: Mapping[str, AwaitedNode]) -> bool:
-        """Return True if at least half of the other deployed hosts with the same groups as this one are nodes."""
-        own = [set(hosts) for name, hosts in self._groups.items() if host in hosts and name not in ("all", "ungrouped")]
-        others = (
-            hosts
-            for name, hosts in self._groups.items()
-            if host not in hosts and not name.startswith(NODE_GROUP_PREFIX)
+    def _has_nodes_beyond_limit(self, nodes: Mapping[str, AwaitedNode]) -> bool:
+        """Return True if the play would have a host that is a node, were it not for ``--limit``."""
+        return self._is_limited and any(
+            map(self._hosts_without_limit.intersection, self._match_outside(nodes).values())
         )
-        alike = set.intersection(*own).difference(*others) if own else set()
-        outside = {one for hosts in self._match_outside(nodes).values() for one in hosts} if alike else set()
-        with_node = alike & {*by_host, *outside}
-        return bool(with_node) and len(with_node) >= len(alike.difference(with_node, self._later, self._current))
+
+    @cached_property
+    def _hosts_without_limit(self) -> set[str]:
+        variables = {"pattern": self._pattern}
+        return set(self._templar.evaluate_expression(_HOSTS_OF_PATTERN, local_variables=variables))
 
     def _match_outside(self, nodes: Mapping[str, AwaitedNode]) -> Mapping[str, tuple[str, ...]]:
         """Return the inventory's machines outside the play that match each node."""

@@ -35,7 +35,7 @@ type Result = dict[str, Any]
 _PAUSE, _LONGEST_PAUSE = 1.0, 30.0
 _REPORT_INTERVAL = 15.0
 _NEW_NODE_GRACE = 15.0
-"""Seconds in which a source may begin to list a host. A host that is not a node, such as a proxy, costs this time."""
+"""Seconds in which a source may begin to list a host of a play that has no node yet."""
 _LATER_HOSTS = "wait_timeout is over, and the play continues only because its later hosts may be the nodes"
 _PASSING_EVENTS = ("connect_failed", "connect_refused", "prune_refused")
 """The events that describe the end of one run, and that the next run repeats if they still apply."""

@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -95,10 +94,9 @@ def test_member_that_dns_omits_is_awaited_after_a_schedule_saw_it_leave(ansible:
         nodes[2].kill()
         server.set_addresses(QUERY, addresses[:2])
         ansible.module(MEMBERSHIP, topology="chat", **_dns(nodes, server))
-        hosts = {"web1": addresses[0], "proxy": loopback_addresses(1)[0], "web3": addresses[2]}
+        hosts = {"web1": addresses[0], "web3": addresses[2]}
         run = _play(ansible, hosts, {**options, "wait_timeout": 0}, task=AS_MODULE)
-        assert ["msg" in run.of(host, MEMBERSHIP) for host in hosts] == [False, False, True], run.output
-        assert "the source lists no node on proxy" in run.stderr
+        assert ["msg" in run.of(host, MEMBERSHIP) for host in hosts] == [False, True], run.output
         assert f"{nodes[2].name} on web3: the source does not list it" in run.of("web3", MEMBERSHIP)["msg"]
 
         retired = _play(ansible, {"web3": addresses[2]}, {**options, "remove": [nodes[2].name]}).ok()
@@ -179,20 +177,40 @@ def test_node_that_matches_no_host_is_awaited_by_the_last_host_that_has_none(ans
         _play(ansible, {**hosts, "web2": nodes[1].address}, options, "--limit", "proxy,web1").ok()
 
 
-def test_new_host_in_a_group_of_nodes_is_awaited_but_a_proxy_is_not(ansible: Ansible) -> None:
+def test_every_host_of_a_play_with_nodes_is_awaited_whatever_its_groups(ansible: Ansible) -> None:
     with beams(2) as nodes, nameserver({QUERY: [node.address for node in nodes]}, zones=("example.net",)) as server:
         write(ansible.home, {"chat": _dns(nodes, server)})
         known = "".join(f"web{number} ansible_host={node.address}\n" for number, node in enumerate(nodes))
+        zones = "[zone_a]\nweb0\nweb1\n[zone_b]\nnew\n"
         (ansible.home / "hosts").write_text(
-            f"[web]\n{known}new ansible_host=127.0.9.1\n[lb]\nlb1 ansible_host=127.0.9.2"
+            f"[web]\n{known}new ansible_host=127.0.9.1\n[lb]\nlb1 ansible_host=127.0.9.2\n{zones}"
         )
-        plays = [
-            {"hosts": "all", "gather_facts": False, "tasks": [{MEMBERSHIP: {"topology": "chat", "wait_timeout": 1}}]}
-        ]
-        run = partial(ansible.playbook, plays, "-i", "hosts", "-i", "app.cluster.yml", "--limit")
-        for limit in ("new", "web"):
-            assert "(wait_timeout): the node of new: the source does not list it" in run(limit).text
-        run("lb1,web1").ok()
+
+        def deploy(hosts: str, *limit: str, **play: Any) -> Run:
+            tasks = [{MEMBERSHIP: {"topology": "chat", "wait_timeout": 1}}]
+            plays = [{"hosts": hosts, "gather_facts": False, "tasks": tasks, **play}]
+            return ansible.playbook(plays, "-i", "hosts", "-i", "app.cluster.yml", *limit)
+
+        for run in (deploy("web"), deploy("web", serial=1), deploy("{{ 'web' }}:&zone_*", "--limit", "new")):
+            assert run.code == 2, run.output
+            assert "(wait_timeout): the node of new: the source does not list it" in run.text
+        assert "the node of lb1: the source does not list it. If a host runs no node" in deploy("all:!new").text
+        deploy("all:!new:!lb1").ok()
+        assert "the source lists no node on lb1" in deploy("lb", "--limit", "lb1").ok().stderr
+
+
+def test_first_deploy_awaits_each_host_as_dns_begins_to_list_it(ansible: Ansible) -> None:
+    with beams(2) as nodes, nameserver({}, zones=("example.net",)) as server:
+
+        def list_in_turn() -> None:
+            server.set_addresses(QUERY, [nodes[0].address])
+            time.sleep(4)
+            server.set_addresses(QUERY, [node.address for node in nodes])
+
+        hosts = {f"web{number}": node.address for number, node in enumerate(nodes)}
+        with _while_waiting(ansible, list_in_turn):
+            _play(ansible, hosts, _dns(nodes, server, wait_timeout="60s")).ok()
+        assert is_whole(nodes)
 
 
 def test_first_deploy_does_not_warn_of_the_nodes_of_later_hosts(ansible: Ansible) -> None:
