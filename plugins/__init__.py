@@ -19,18 +19,23 @@ _PYTHON, _ANSIBLE = (3, 15), (2, 22)
 def _refuse() -> None:
     from multiprocessing import parent_process
 
+    from ansible.utils.display import Display
+
     python, ansible = (".".join(map(str, version)) for version in (_PYTHON, _ANSIBLE))
     # In an existing directory, venv would keep the old interpreter.
     venv = f"~/selfheal-{python}"
     message = (
         f"selfheal.cluster needs Python {python} and ansible-core {ansible} or newer, but this is Python "
         f"{platform.python_version()} ({sys.executable}) with ansible-core {_ANSIBLE_VERSION}. "
-        f"Install Python {python}, and run: python{python} -m venv {venv} && . {venv}/bin/activate && "
-        f"pip install 'ansible-core>={ansible}'"
+        f"Install Python {python}, and make a new environment. If you have a schedule, it fails too until you run "
+        f"the role schedule from that environment. To make it, run: python{python} -m venv {venv} && "
+        f". {venv}/bin/activate && pip install 'ansible-core>={ansible}'"
     )
-    # These programs list the plugins of all collections, and must go on. A worker that exits is reported as a crash.
-    is_listing = os.path.basename(sys.argv[0]) in ("ansible-doc", "ansible-console")
-    if parent_process() or (is_listing and not any("selfheal.cluster" in word for word in sys.argv[1:])):
+    if parent_process():  # a worker that exits is reported as a crash
+        Display().error(message)  # Ansible reports only that a lookup or a filter was not found
+        raise RuntimeError(message)
+    lists_all_collections = not any("selfheal.cluster" in word for word in sys.argv[1:])
+    if lists_all_collections and os.path.basename(sys.argv[0]) in ("ansible-doc", "ansible-console"):
         raise RuntimeError(message)
     # Ansible would turn an exception into a warning, try other inventory plugins, and continue without hosts.
     raise SystemExit(f"ERROR! {message}")

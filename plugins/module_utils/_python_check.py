@@ -16,7 +16,7 @@ if sys.version_info < _PYTHON:
     _problem = (
         f"selfheal.cluster needs Python {_PYTHON[0]}.{_PYTHON[1]} or newer on the host that runs the module, but "
         f"{sys.executable} is Python {platform.python_version()}. Install a newer Python there, and set "
-        "ansible_python_interpreter to its path"
+        'ansible_python_interpreter to its path. For the controller itself, set it to "{{ ansible_playbook_python }}"'
     )
     # AnsibleModule would log the arguments with their secrets, and an exception leaves no "msg" under failed_when.
     json.dump({"failed": True, "msg": _problem}, sys.stdout)

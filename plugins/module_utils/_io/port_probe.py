@@ -98,6 +98,8 @@ def _parse_certificate(der: bytes) -> Certificate | None:
         from cryptography import x509
     except ImportError:  # the port is then described without its certificate
         return None
+    if not hasattr(x509, "verification"):  # likewise before cryptography 42
+        return None
     try:
         found = x509.load_der_x509_certificate(der)
         extensions = {type(one.value): one.value for one in found.extensions}

@@ -79,7 +79,7 @@ def _client_certificate_advice(connection: ApiConnection) -> str | None:
         return None
     try:
         subject, begins, ends = read_certificate(path)
-    except ImportError, OSError, ValueError:  # the details are not worth requiring cryptography
+    except ImportError, AttributeError, OSError, ValueError:  # the details are not worth requiring cryptography 42
         return "the client certificate is not accepted"
     now, what = datetime.now(UTC), f"the client certificate of {truncate_to_one_line(subject)!r}"
     if now > ends:

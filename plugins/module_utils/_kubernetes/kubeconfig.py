@@ -84,7 +84,7 @@ def load_kubeconfig(source: KubeconfigSource, context: str | None, host: str | N
 def client_configuration() -> Any:
     """Create an empty ``Configuration`` of the kubernetes client.
 
-    :raises MissingLibraryError: the kubernetes client is not installed.
+    :raises MissingLibraryError: the kubernetes client is not installed, or is too old.
     """
     try:
         # The client has circular imports, so a second thread could see a partly imported module.
@@ -93,7 +93,10 @@ def client_configuration() -> Any:
     except ImportError:
         raise MissingLibraryError("kubernetes", traceback.format_exc()) from None
     # Calling the class directly would copy the process-wide default, if other code has set one.
-    return type.__call__(Configuration)
+    configuration = type.__call__(Configuration)
+    if not hasattr(configuration, "ca_cert_data"):
+        raise MissingLibraryError("kubernetes>=37")
+    return configuration
 
 
 def _validated_proxy_url(cluster: Mapping[str, Any]) -> str:

@@ -20,12 +20,13 @@ from .token_configuration import TokenConfiguration
 
 
 def require_urllib3() -> None:
-    """Raise MissingLibraryError unless urllib3 is installed."""
+    """Raise MissingLibraryError unless urllib3 2.2 or newer is installed."""
     try:
         import urllib3
     except ImportError:
         raise MissingLibraryError("urllib3", traceback.format_exc()) from None
-    del urllib3
+    if not hasattr(urllib3.HTTPResponse, "read1"):
+        raise MissingLibraryError("urllib3>=2.2")
 
 
 class OptionNames(NamedTuple):

@@ -53,6 +53,7 @@ lazy from .._monitor.health_files import HealthFiles  # a discovery needs no mon
 lazy from .._monitor.task_reporter import TaskReporter
 
 type FollowEvents = Callable[[], AbstractContextManager[Any]]
+_COMMAND_NOT_FOUND = 127
 """Returns a context manager that prints the events of one run."""
 
 
@@ -243,9 +244,13 @@ class ModuleAction(ActionBase):
             self._task.environment = [*(self._task.environment or ()), {REPORTED_VARIABLE: "1"}]
         health = self._reporter.running_module() if self._reporter else nullcontext()
         with health, events(), stop_module_on_interrupt():
-            return self._execute_module(
+            result = self._execute_module(
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
             )
+        if result.get("rc") == _COMMAND_NOT_FOUND:  # a topology's host has the controller's interpreter by default
+            remedy = "Install Python 3.15 on that host, and set ansible_python_interpreter to its path"
+            result["msg"] = f"{result.get('msg', '')} {remedy}"
+        return result
 
     @property
     def _runs_on_controller(self) -> bool:

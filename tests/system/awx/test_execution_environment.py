@@ -75,7 +75,14 @@ def test_collection_declares_its_python_and_system_dependencies(tmp_path: Path) 
     _build(tmp_path, "introspect", collections, "--write-pip", libraries, "--write-bindep", packages)
     found = [line.partition("#")[0].strip() for line in libraries.read_text().splitlines()]
     for_examples = ["pymongo >= 4", "PyMySQL >= 1.2"]
-    assert found == ["cryptography", "dnspython >= 2.1", "jmespath", "kubernetes", *for_examples, "websockets >= 15"]
+    assert found == [
+        "cryptography >= 42",
+        "dnspython >= 2.1",
+        "jmespath",
+        "kubernetes >= 37",
+        *for_examples,
+        "websockets >= 15",
+    ]
     assert all("selfheal.cluster" in line and "[compile" in line for line in packages.read_text().splitlines())
 
 

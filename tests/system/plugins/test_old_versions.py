@@ -1,11 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Uses the collection with real releases of Python and ansible-core that are too old for it."""
+"""Uses the collection with real releases of Python, ansible-core and libraries that are too old for it."""
 
 import json
 import os
+import re
+import ssl
 import subprocess
+import sys
 from base64 import b64encode
 from functools import cache
 from getpass import getuser
@@ -13,13 +16,15 @@ from getpass import getuser
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.shipped import LIBRARIES
 
+from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import beams, is_whole, static_mesh
-from tests.harness.paths import BASE_PYTHON, ROOT
+from tests.harness.paths import BASE_PYTHON, COLLECTIONS, ROOT
 from tests.harness.processes import output_of, run_command
 
 SOURCE = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
 VARIABLES = {"topology_strategy": "static", "schedule_backend": "cron"}
 MODULES = [file.stem for file in (ROOT / "plugins/modules").glob("*.py") if "run_as_module" in file.read_text()]
+UV = (ROOT / ".venv/uv/bin/uv", "--quiet", "--system-certs")
 OLDEST_ON_HOSTS = "3.9"
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -38,10 +43,10 @@ def write_cluster_file(directory, topology):
 @pytest.fixture
 def shell(python, core, tmp_path):
     """Return a function that runs a command as a user whose ~/selfheal has these versions."""
-    uv, venv = (ROOT / ".venv/uv/bin/uv", "--quiet", "--system-certs"), tmp_path / "selfheal"
-    subprocess.run([*uv, "venv", "--python", find_python(python), venv], check=True)
+    venv = tmp_path / "selfheal"
+    subprocess.run([*UV, "venv", "--python", find_python(python), venv], check=True)
     subprocess.run(
-        [*uv, "pip", "install", "--compile-bytecode", "--python", venv, f"ansible-core~={core}.0"], check=True
+        [*UV, "pip", "install", "--compile-bytecode", "--python", venv, f"ansible-core~={core}.0"], check=True
     )
     write_cluster_file(tmp_path, SOURCE)
     environment = {
@@ -49,7 +54,7 @@ def shell(python, core, tmp_path):
         "HOME": str(tmp_path),
         "PATH": f"{venv}/bin:{BASE_PYTHON.parent}:{os.environ['PATH']}",
         "PYTHONPATH": "",
-        "ANSIBLE_COLLECTIONS_PATH": str(ROOT / ".build/collections"),
+        "ANSIBLE_COLLECTIONS_PATH": str(COLLECTIONS),
     }
     return lambda command: run_command(command, shell=True, cwd=tmp_path, env=environment, input="")
 
@@ -81,6 +86,10 @@ def test_every_entry_point_on_the_controller_stops_with_one_line(shell, python, 
         error = done.stderr.splitlines()[-1]
         assert f"needs Python 3.15 and ansible-core 2.22 or newer, but this is Python {python}." in error, done
         assert f"with ansible-core {core}." in error, done
+    for template in ("1 | selfheal.cluster.seconds", 'lookup("selfheal.cluster.nodes")'):
+        done = shell(f"ansible localhost -m debug -a 'msg={{{{ {template} }}}}'")
+        assert done.returncode == 2, done
+        assert re.search(r"ERROR\W+selfheal.cluster needs Python 3.15", done.stderr), done
     # The distribution's Ansible also finds the collection in /usr/share/ansible, and must still do its other work.
     for command in (
         "ansible-doc --list --type lookup",
@@ -130,6 +139,9 @@ def test_playbooks_fail_on_a_bastion_with_an_older_python_until_the_variable_is_
             assert run.code != 0, run.output
             assert describe_old_host(OLDEST_ON_HOSTS) in run.text, run.output
             assert "set ansible_python_interpreter" in run.text, run.output
+        variables.write_text(f"ansible_python_interpreter: {tmp_path}/only/on/the/controller")
+        run = ansible.playbook("selfheal.cluster.converge", "-i", file)
+        assert "was not found. Install Python 3.15 on that host, and set ansible_python_interpreter" in run.text
         assert not is_whole(nodes)
         variables.write_text(f"ansible_python_interpreter: {BASE_PYTHON}")
         ansible.playbook("selfheal.cluster.converge", "-i", file).ok()
@@ -149,3 +161,46 @@ def test_copy_of_a_shipped_program_loads_with_the_oldest_system_python(program):
     file = ROOT / f"plugins/module_utils/_drivers/external/programs/{program}.py"
     load = "import runpy, sys; print(*runpy.run_path(sys.argv[1]))"
     assert "main" in output_of([find_python(OLDEST_ON_HOSTS), "-I", "-c", load, file]).split()
+
+
+def with_library(requirement, directory):
+    """Return an environment in which Python imports this release of a library."""
+    subprocess.run([*UV, "pip", "install", "--python", sys.executable, "--target", directory, requirement], check=True)
+    return {**os.environ, "PYTHONPATH": f"{directory}:{COLLECTIONS}", "ANSIBLE_COLLECTIONS_PATH": str(COLLECTIONS)}
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("old", "needed"), [("kubernetes==36.0.0", "kubernetes>=37"), ("urllib3==2.1.0", "urllib3>=2.2")]
+)
+def test_older_kubernetes_library_is_reported_with_the_command_that_upgrades_it(tmp_path, old, needed):
+    kubeconfig = {
+        "current-context": "a",
+        "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+        "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1:1"}}],
+        "users": [{"name": "a", "user": {"username": "ops", "password": "sesame"}}],
+    }
+    (tmp_path / "kubeconfig").write_text(json.dumps(kubeconfig))
+    config = {"kubeconfig": str(tmp_path / "kubeconfig"), "service_name": "chat", "node_basename": "chat"}
+    options = json.dumps({"strategy": "kubernetes", "config": config})
+    command = [
+        sys.executable,
+        "-m",
+        "ansible.cli.adhoc",
+        "localhost",
+        "-m",
+        "selfheal.cluster.nodes_info",
+        "-a",
+        options,
+    ]
+    assert f"pip install '{needed}'" in run_command(command, env=with_library(old, tmp_path / "lib")).stdout
+
+
+@pytest.mark.extended
+def test_port_is_described_without_its_certificate_by_an_older_cryptography(tmp_path):
+    file = CertificateAuthority(tmp_path).certificate
+    probe = "ansible_collections.selfheal.cluster.plugins.module_utils._io.port_probe"
+    der = ssl.PEM_cert_to_DER_cert(file.read_text())
+    command = [sys.executable, "-c", f"import {probe} as probe; print(probe._parse_certificate({der!r}))"]
+    assert output_of(command, env=with_library("cryptography==41.0.7", tmp_path / "old")) == "None\n"
+    assert output_of(command, env=with_library("cryptography==42.0.0", tmp_path / "new")).startswith("Certificate(")

@@ -4,11 +4,13 @@
 """The subject and the validity of a client certificate, in the advice for a 401."""
 
 import datetime
+import importlib
 import sys
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import diagnostics
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
     http_error_advice,
@@ -64,6 +66,7 @@ def test_http_401_advice_works_without_cryptography_installed(tmp_path: Path, mo
     path = CertificateAuthority(tmp_path).issue("client")
     assert "'CN=client'" in str(advice_for(path))
     monkeypatch.setitem(sys.modules, "cryptography", None)
+    importlib.reload(diagnostics)  # a lazy import runs only once
     assert advice_for(path) == "the client certificate is not accepted"
 
 
