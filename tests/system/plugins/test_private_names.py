@@ -53,7 +53,7 @@ def foreign_private_names(tree: ast.AST, own_classes: list[ast.ClassDef]) -> set
     used, foreign, own = set(), set(), defined_names(tree)
     for node in ast.walk(tree):
         if isinstance(node, ast.Import | ast.ImportFrom):
-            if not ast.unparse(node).startswith(("from .", "from ansible_collections.selfheal.")):
+            if not ast.unparse(node).removeprefix("lazy ").startswith(("from .", "from ansible_collections.selfheal.")):
                 foreign.update(*(f"{getattr(node, 'module', '')}.{one.name}".split(".") for one in node.names))
         elif isinstance(node, ast.Attribute):
             used.add(node.attr)
@@ -61,7 +61,7 @@ def foreign_private_names(tree: ast.AST, own_classes: list[ast.ClassDef]) -> set
             used.add(node.args[1].value if isinstance(node.args[1], ast.Constant) else "")
         elif isinstance(node, ast.ClassDef):
             own |= inherited(node)
-            if node.bases and node.col_offset:  # libraries are imported in functions, so their subclasses are nested
+            if node.bases and node.col_offset:  # libraries are imported lazily, so their subclasses are nested
                 foreign |= defined_names(node)
     return {name for name in foreign | (used - own) if re.match("_[A-Za-z]", name)}
 
@@ -71,6 +71,7 @@ def foreign_private_names(tree: ast.AST, own_classes: list[ast.ClassDef]) -> set
     [
         "import library._x",
         "from library._x import name",
+        "lazy from library._x import name",
         "from library import _x as x",
         "response._x.read()",
         "getattr(self.pool, '_x', None)",

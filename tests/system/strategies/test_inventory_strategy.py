@@ -105,7 +105,7 @@ def test_inventory_discovery_is_unaffected_by_ansible_log_and_cache_settings(mon
     hosts = f"[g]\none password={SECRET}\n[g:vars]\nansible_host=127.0.0.2\n[all]\n127.0.0.3\n"
     found = discovered({"hosts": hosts})
     assert (found.status, found.names) == ("complete", {"127.0.0.2", "127.0.0.3"})
-    assert sorted(os.listdir("facts")) == ["one", "s1_one"]
+    assert os.listdir("facts") == ["s1_one"]
     assert not Path("log").exists()
 
 
