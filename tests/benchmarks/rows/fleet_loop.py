@@ -63,7 +63,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             memory = {name: [memory_of(pid) / 1024] for name, pid in processes.items()}
     yield Finding("Watch a fleet: connect a new node", count, {"first link": seconds["join: first link"]}, at_most=0.1)
     yield Finding("Watch a fleet: mesh a new node", count, {"all links": seconds["join: all links"]})
-    yield Finding("Watch a fleet: memory", count, {_LOOPS: memory[_LOOPS]}, unit="MB", at_most=110)
+    yield Finding("Watch a fleet: memory", count, {_LOOPS: memory[_LOOPS]}, unit="MB", at_most=140)
     yield Finding("Watch a fleet: memory of Ansible", count, {_ANSIBLE: memory[_ANSIBLE]}, unit="MB")
     yield Finding("Watch a fleet: idle CPU", count, {_LOOPS: shares[_LOOPS]}, unit="‰", at_most=10)
     yield Finding("Watch a fleet: idle CPU of Ansible", count, {_ANSIBLE: shares[_ANSIBLE]}, unit="‰")

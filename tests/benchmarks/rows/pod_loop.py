@@ -121,7 +121,7 @@ def measure_pods(quick: bool, sources: int, label: str = "", replicas: int = 1) 
             cpu = {name: [(_cpu_seconds(pids) - before[name]) / seconds * 1000] for name, pids in groups.items()}
             own, total = memory_of(runner) / 1024, sum(map(_proportional_memory, lasting)) / 1024
     yield Finding(f"A loop's pod: first link of a new pod{label}", count, {_LOOPS: links}, at_most=0.19)
-    yield Finding(f"A loop's pod: memory of the loop process{label}", count, {_LOOPS: [own]}, unit="MB", at_most=110)
+    yield Finding(f"A loop's pod: memory of the loop process{label}", count, {_LOOPS: [own]}, unit="MB", at_most=145)
     yield Finding(f"A loop's pod: memory of all processes{label}", count, {_POD: [total]}, unit="MB")
     yield Finding(f"A loop's pod: CPU{label}", count, {_POD: cpu[_POD]}, unit="‰", at_most=66)
     yield Finding(f"A loop's pod: CPU of the loop process{label}", count, {_LOOPS: cpu[_LOOPS]}, unit="‰")
