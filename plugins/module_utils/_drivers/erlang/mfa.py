@@ -69,9 +69,9 @@ def _to_erlang_term(option: str, value: Any) -> Any:
             return value
         case list() | tuple():
             return [_to_erlang_term(f"{option}[{index}]", item) for index, item in enumerate(value)]
-        case dict({"binary": str(text)}) if len(value) == 1:
+        case dict({"binary": str() as text}) if len(value) == 1:
             return text.encode()
-        case dict({"charlist": str(text)}) if len(value) == 1:
+        case dict({"charlist": str() as text}) if len(value) == 1:
             return charlist(text)
     raise OptionError(
         option,

@@ -65,7 +65,7 @@ def parse_change_failure(result: Any, node: str) -> FailedOrUnknown | None:
         case tuple(("behind", streams)):
             stream = parse_queue_names(streams)[0]
             return Failed(f"the other replicas of {stream} have not caught up yet, or too few of them run. {_RETRY}")
-        case tuple((str(what), count)) if what in _COUNTED:
+        case tuple((str() as what, count)) if what in _COUNTED:
             return Failed(_COUNTED[what].format(count))
     atoms = _extract_result_atoms(result)
     log.debug("the script on %s returned: %s", node, " ".join(atoms))

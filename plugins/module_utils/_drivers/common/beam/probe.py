@@ -243,7 +243,7 @@ def _parse_attempt(answer: Any, target: str) -> Attempt | None:
             return Attempt(Code.CONNECT_TIMEOUT, "no reply from epmd", is_timeout)
         case "epmd", _:
             return Attempt(Code.PORT_CLOSED, "epmd cannot be reached or does not know the node")
-        case int(port), str(error) if error in _CONNECT_ERRORS:
+        case int() as port, str() as error if error in _CONNECT_ERRORS:
             code, fact = _CONNECT_ERRORS[error]
             return Attempt(code, f"{fact} at port {port}", is_timeout)
     return _parse_handshake_failure(stage, result, host)
@@ -261,12 +261,12 @@ def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Attempt | No
             return Attempt(Code.LOGIN_FAILED, "the cookie is rejected")
         case "login", _:
             return Attempt(Code.CONNECTION_LOST, "the connection is closed during the handshake")
-        case "tls", str(alert):
+        case "tls", str() as alert:
             return Attempt(Code.TLS_FAILED, f"TLS failed: {make_printable(alert).replace('_', ' ')}")
         case "certificate", _:
             remedy = _NAME_THE_HOST + (_IGNORED_OPTION if result == "true" else "")
             return Attempt(Code.TLS_FAILED, f"the certificate does not name the host {host}", remedy=remedy)
-        case "identity", bytes(raw_name):
+        case "identity", bytes() as raw_name:
             name = make_printable(raw_name[:_MAX_NAME].decode(errors="replace"))
             return Attempt(Code.WRONG_IDENTITY, f"{host} leads it to the node {name}")
     return None
