@@ -23,6 +23,8 @@ from tests.suites.table import SUITES
 
 RESULTS = ROOT / ".build" / "suites"
 _WORKERS_PER_CORE = 3
+_SPARE_WORKERS = 1
+"""Most suites take three workers. Those with one mostly wait, and run beside them."""
 
 
 def select(words: Sequence[str]) -> list[Suite]:
@@ -71,7 +73,7 @@ def main() -> int:
     action.add_argument("--install", action="store_true", help="only install the servers")
     action.add_argument("--list", choices=("table", "json"), help="only list the suites")
     arguments = parser.parse_args()
-    workers = os.environ.get("TEST_WORKERS") or str(_WORKERS_PER_CORE * len(os.sched_getaffinity(0)))
+    workers = os.environ.get("TEST_WORKERS") or str(_WORKERS_PER_CORE * len(os.sched_getaffinity(0)) + _SPARE_WORKERS)
     try:
         left_out = select(arguments.without)
         suites = [suite for suite in select(arguments.words) if suite not in left_out]
