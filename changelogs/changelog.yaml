@@ -1336,6 +1336,8 @@ releases:
           bastion or the host of a task with its own ``strategy``. Install it there,
           and set ``ansible_python_interpreter``. The cluster's members still need
           no Python.
+        - The Python library kubernetes must be 37 or newer, and urllib3 2.2 or newer.
+          A run with an older release fails with the command that upgrades it.
         - The collection needs Python 3.15 and ansible-core 2.22, and refuses to run
           with older versions. Upgrade Python first, because the new collection alone
           would stop an installed schedule. On each controller and on the schedule's
@@ -1344,8 +1346,18 @@ releases:
           Run the role ``schedule`` again with 2.0, and only then install this release.
           Upgrade an image of your own, and the environment of ansible-rulebook, together
           with the collection.
+        - membership - with a source such as DNS, ``wait_timeout`` waits for a node
+          on every host of a play that has any node. It could succeed for a host whose
+          node had not started, so that a bad release reached the next host. Move
+          the hosts without a node, such as proxies, into another play.
+      bugfixes:
+        - converge - the topologies of a large fleet share their search for pauses,
+          instead of each reading all states.
       release_summary: The first part of release 3.0. It needs Python 3.15 and ansible-core
         2.22.
     fragments:
+      - fleet.yml
+      - libraries.yml
       - python.yml
+      - wait.yml
     release_date: '2027-01-08'
