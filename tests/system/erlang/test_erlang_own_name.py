@@ -6,6 +6,7 @@
 import asyncio
 import re
 from contextlib import ExitStack
+from itertools import count, islice
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import connection
@@ -27,8 +28,11 @@ AROUND_OUR_NAME = pytest.mark.parametrize("basename", ["app", "zoo"])
 
 @pytest.fixture
 def same_first_name(monkeypatch):
-    draw = connection.draw_own_names
-    monkeypatch.setattr(connection, "draw_own_names", lambda count: ["remsh-taken@127.0.0.1", *draw(count - 1)])
+    """Only the first name is the same. Among hundreds of random names, two later ones would now and then match too."""
+    unused = map("remsh-{}@127.0.0.1".format, count())
+    monkeypatch.setattr(
+        connection, "draw_own_names", lambda wanted: ["remsh-taken@127.0.0.1", *islice(unused, wanted - 1)]
+    )
 
 
 def test_ring_that_takes_in_hidden_nodes_leaves_out_every_kind_of_run():
