@@ -274,6 +274,7 @@ from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
+from ..module_utils._io.awx_job import USE_STATE_OF_SCHEDULE
 from ..module_utils._maintenance.request import ClusterBefore, MaintenanceRequest
 from ..module_utils._maintenance.run import run_maintenance
 from ..module_utils._model.errors import OptionError
@@ -315,7 +316,8 @@ def run_module(request: CommandRequest) -> ModuleResult:
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
     state = open_state(topology, params["memory"])
     if state.store.problem:  # it may hold the record of another member
-        raise OptionError("memory", state.store.problem)
+        remedy = f". {USE_STATE_OF_SCHEDULE}" if state.must_last else ""
+        raise OptionError("memory", state.store.problem + remedy)
     if maintenance.rolling == STOPPED:
         if not request.check_mode:
             is_due = maintenance.tasks_changed and maintenance.expect_restart

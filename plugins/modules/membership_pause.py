@@ -109,7 +109,7 @@ from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
-from ..module_utils._io.awx_job import current_awx_job
+from ..module_utils._io.awx_job import USE_STATE_OF_SCHEDULE, current_awx_job
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.findings import Code
 from ..module_utils._model.results import ModuleResult
@@ -131,6 +131,9 @@ def run_module(request: CommandRequest) -> ModuleResult:
     topology = parse_topology(params, uses_driver=False)
     state = open_state(topology, params["memory"], cluster_file=params["cluster_file"])
     location, backend, state.store.only_reads = state.location, state.store.backend, None
+    if state.must_last and not state.lasts:
+        problem = state.store.problem or "this job's state ends with the job"
+        raise StateError(f"the pause was not changed: {problem}. {USE_STATE_OF_SCHEDULE}")
     if state.why_temporary:
         raise OptionError("memory", f"a pause would not reach the next job: {state.why_temporary}")
     if state.store.is_out_of_reach:

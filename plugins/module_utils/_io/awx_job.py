@@ -11,6 +11,11 @@ from typing import Any, NamedTuple
 NAME_PREFIX = "AWX job "
 TEMPLATES_VARIABLE = "__schedule_awx_templates"
 """The role ``schedule`` gives its jobs this extra variable: the name of the template for each operation."""
+USE_STATE_OF_SCHEDULE = (
+    "To use the schedule's state, attach its credential \"selfheal state\" (<schedule_name> state) to this job's "
+    "template, and add topology_memory: kubernetes://<schedule_awx_state_namespace> to the template's variables. "
+    "If the schedule has its state on a volume, add only topology_memory: <schedule_memory_path>"
+)
 _LAUNCH_VARIABLE = "SELFHEAL_CLUSTER_AWX_LAUNCH"
 
 
@@ -21,6 +26,7 @@ class AwxJob(NamedTuple):
     ``template``: the name of the job's own template.
     ``templates``: the templates that the role ``schedule`` has created, by operation.
     ``workflow``: the name of the workflow that launched the job, if one did.
+    ``needs_lasting_state``: whether the current task may change a cluster only with a state that outlives the job.
     """
 
     id: str
@@ -29,6 +35,7 @@ class AwxJob(NamedTuple):
     template: str = ""
     templates: Mapping[str, str] | None = None
     workflow: str = ""
+    needs_lasting_state: bool = False
 
     @property
     def name(self) -> str:
@@ -67,6 +74,17 @@ def export_awx_launch(variables: Mapping[str, Any]) -> None:
         "workflow": variables.get("awx_workflow_job_name", ""),
     }
     os.environ[_LAUNCH_VARIABLE] = json.dumps(launch, default=str)
+
+
+def require_lasting_state() -> None:
+    """Let this process and its modules change a cluster only with a lasting state, or with ``memory: false``.
+
+    Call this after :func:`export_awx_launch`. It has no effect outside AWX, or in the jobs of the role ``schedule``,
+    which checks their state when it installs them.
+    """
+    if (job := current_awx_job()) and not job.templates:
+        launch = json.loads(os.environ.get(_LAUNCH_VARIABLE, "{}"))
+        os.environ[_LAUNCH_VARIABLE] = json.dumps({**launch, "needs_lasting_state": True})
 
 
 def current_awx_job() -> AwxJob | None:

@@ -102,6 +102,7 @@ async def _return_to_service(session: Session, reconnector: Reconnector, name: s
         session.driver.rules,
     )
     if name in poll.readiness.drained:
+        session.state.check_lasts_if_required(f"so {name} stays drained")
         problem = await session.call_driver("undo_hand_over", session.driver.undo_hand_over, name)
         return "" if session.request.check_mode else f"{why}{problem and f': {problem}'}"
     if table and isinstance(rules, ReplaceableMemberRules) and (name in table.joinable or poll.has_new_id(name)):
@@ -121,6 +122,7 @@ async def _return_to_service(session: Session, reconnector: Reconnector, name: s
         return f"the member's synchronisation {describe_wait_for_silent_members(poll.observation)}"
     if not connects:
         return ": ".join([why, *(action.detail for action in actions[:1])]) if why else ""
+    session.state.check_lasts_if_required(f"so {name} was not connected")
     session.outcome.add_operation("connect")
     if session.request.check_mode:
         return ""

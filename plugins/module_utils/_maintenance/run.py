@@ -91,6 +91,8 @@ class MaintenanceRun:
     async def run(self) -> None:
         request, driver, state, outcome = self._request, self._driver, self._state, self._outcome
         session = Session(request, driver, state, self._reader, Waiter(request, self._emit), outcome)
+        if request.is_present:
+            state.check_lasts_if_required("so nothing was changed")
         if state.why_temporary:
             cause = f"other runs do not see this maintenance: {state.why_temporary}"
             outcome.findings.append(Finding(cause, Code.STATE_NOT_SHARED))

@@ -15,7 +15,7 @@ from .._model.harm import BrokenPath, Harm
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Pending, Unknown
-from .._model.plan import KEEP, Plan
+from .._model.plan import CONNECT, KEEP, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._planner.named_removals import find_removable_members
@@ -106,6 +106,8 @@ class Round:
             access = Access.NONE
             if may_change:
                 access = await acquire_lock(self._state, self._driver, self._record, self._changed is not None)
+            if self._mode is not RunMode.INSPECT and (has_work or _has_connect_that_needs_state(draft.plan)):
+                self._state.check_lasts_if_required(self._record.abort_message_suffix)
             if access is Access.READ_AGAIN:
                 log.debug("another run may have changed the cluster, so it is read again under the lock")
                 continue
@@ -436,6 +438,10 @@ def _has_unfinished_join(draft: PlanWithInputs) -> bool:
 
 def _has_unconfirmed_prunes(planned: Plan) -> bool:
     return any(action.reason == Reason.UNCONFIRMED for action in planned.refusals)
+
+
+def _has_connect_that_needs_state(planned: Plan) -> bool:
+    return any(action.reason == Reason.NO_MEMORY and action.refused == CONNECT for action in planned.refusals)
 
 
 def _plan_has_work(planned: Plan) -> bool:

@@ -8,6 +8,8 @@ import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
+from .._io.awx_job import USE_STATE_OF_SCHEDULE, current_awx_job
+from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.nodes import Discovery
 from .._model.observation import Observation
@@ -42,7 +44,7 @@ from .storage.jobs import (
     ends_with_container,
     topologies_to_make_current,
 )
-from .storage.location import StateLocation, describe_unseen_maintenance, locate_state
+from .storage.location import StateLocation, describe_unseen_maintenance, locate_state, turns_state_off
 from .storage.namesakes import ListedCluster
 from .storage.schedules import HOMES
 from .storage.store import StateStore
@@ -60,6 +62,7 @@ class TopologyState:
     ``findings``: the problems with the state.
     ``converges``: whether the run may change the cluster.
     ``why_temporary``: in a one-off job whose state ends with its container, a message that has the fix.
+    ``must_last``: whether the run may change the cluster only while it can read a lasting state.
 
     :param backend: without one, the state ends with the process.
     :param lock_timeout: seconds to wait for another run that is changing the cluster.
@@ -77,7 +80,7 @@ class TopologyState:
     ) -> None:
         self.findings: list[Finding] = []
         self.lock_timeout = lock_timeout
-        self.converges = False
+        self.converges = self.must_last = False
         self.store = StateStore(topology.name, backend, clock, self.warn)
         self.why_temporary = self._describe_temporary_state(backend, context.job)
         self.lock = backend.create_lock() if backend else Lock()
@@ -110,6 +113,16 @@ class TopologyState:
     def lasts(self) -> bool:
         """Whether later runs will know what this run stores."""
         return bool(self.location and not self.why_temporary)
+
+    def check_lasts_if_required(self, consequence: str) -> None:
+        """Raise RoundAborted if the run needs a lasting state for a change, and has none that it can read."""
+        if self.must_last and not self.lasts:
+            cause = self.store.problem if self.store.is_unusable else "its state ends with the job"
+            raise RoundAborted(
+                f"this AWX job cannot see a pause or a maintenance, {consequence}: {cause.rstrip('.')}. "
+                f"{USE_STATE_OF_SCHEDULE}. To make changes without a state, even during a pause, add "
+                "topology_memory: false instead"
+            )
 
     def build_state_summary(self, discovery: Discovery | None, observation: Observation) -> StateSummary:
         """Summarize the stored state for the module result's key ``memory``."""
@@ -184,7 +197,9 @@ def open_state(
     backend = location.backend and wrap(location.backend)
     neighbours = [backend, *(other for other, _place in location.alternatives)] if backend else []
     job, is_scheduled = detect_run_context()
-    context = RunContext("" if loops else job, converges and is_scheduled)
+    awx_job, is_off = current_awx_job(), memory is not None and turns_state_off(memory)
+    must_last = bool(awx_job and awx_job.needs_lasting_state and not is_off)
+    context = RunContext("" if loops and not must_last else job, converges and is_scheduled)
     copy = identify_copy(cluster_file, is_scheduled, loops)
     if (to_make_current := topologies_to_make_current()) is not None:
         state = _open_state_for_trial(topology, backend, copy, topology.name in to_make_current)
@@ -195,6 +210,7 @@ def open_state(
         return state
     state = TopologyState(topology, backend, lock_timeout, context, clock, copy)
     state.pause, state.converges = PauseSwitch(state.store, cluster, neighbours), converges
+    state.must_last = must_last
     state.store.label = cluster.label if cluster.is_confirmed else ""
     if backend and not converges:
         state.store.only_reads = read_definition(cluster_file, topology.name)
