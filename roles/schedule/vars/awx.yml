@@ -11,7 +11,7 @@ __schedule_awx_ids:
   alert_inventory: "{{ __schedule_awx_applied_alert_inventory.id | default(__schedule_awx.found.alert_inventory) | default('') | string }}"
   credential: "{{ __schedule_awx_applied_credential.id | default('') | string }}"
   vault_credential: "{{ __schedule_awx_applied_vault.id | default('') | string }}"
-  state_credential: "{{ __schedule_awx_applied_state.id | default('') | string }}"
+  state_credential: "{{ __schedule_awx_applied_state.id | default(__schedule_awx.found.state_credential) | default('') | string }}"
   project: "{{ __schedule_awx_applied_project.id | default('') | string }}"
   job_template: "{{ __schedule_awx_applied_template.id | default('') | string }}"
   schedule: "{{ __schedule_awx_applied_schedule.id | default(__schedule_awx_schedule.id) | default('') | string }}"

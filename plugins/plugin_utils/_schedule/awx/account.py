@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Kubernetes service account with which AWX's jobs reach their state, and the credential that holds its token."""
 
-import hashlib
-import json
 from base64 import b64decode
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -127,10 +125,23 @@ def _check_other_config_maps(session: Session, names: Sequence[str], has_account
         )
 
 
+def find_credential(session: Session, job_template: AwxObject) -> AwxObject:
+    """Return the credential for the token, or an empty dictionary. It may belong to someone else.
+
+    Users attach the credential to their own templates, so the role renames and updates it, and never replaces it.
+    Release 2 ended its name with a digest of the token.
+    """
+    options = session.options
+    query = {"credential_type__name": CREDENTIAL_TYPE, "organization__name": options.organization}
+    tokens = session.client.all("credentials", page_size=PAGE_SIZE, **query)
+    attached = [one["id"] for one in job_template.get("summary_fields", {}).get("credentials", ())]
+    named = [one for one in tokens if one["name"] == options.name_of("state")]
+    own = sorted(filter(options.owns, tokens), key=lambda one: one["id"] not in attached)
+    return next(iter(named or own), {})
+
+
 def describe_credential(session: Session, secret: Mapping[str, str], host: str, ca_cert: str) -> Result:
     """Return the name and the inputs of the credential. The result includes the token.
-
-    AWX does not reveal whether a token differs, so each token gets a credential of its own.
 
     :param secret: the data of the token's Secret.
     :param ca_cert: the certificates with which the role verifies the API server, if the user gave any.
@@ -142,8 +153,7 @@ def describe_credential(session: Session, secret: Mapping[str, str], host: str, 
         "verify_ssl": True,
         "ssl_ca_cert": "\n".join(filter(None, authorities)),
     }
-    digest = hashlib.sha256(json.dumps(inputs, sort_keys=True).encode()).hexdigest()
-    return {"name": session.options.name_of(f"state {digest[:8]}"), "type": CREDENTIAL_TYPE, "inputs": inputs}
+    return {"name": session.options.name_of("state"), "type": CREDENTIAL_TYPE, "inputs": inputs}
 
 
 def _find_stale_kinds(existing: Mapping[str, KubernetesObject]) -> list[str]:
@@ -184,7 +194,8 @@ def _check_same_cluster(session: Session) -> None:
     if options.is_present:
         raise PluginError(
             f"{mismatch} Nothing was changed. Check your kubeconfig's context. If the account was deleted, or the "
-            f'state is meant to move, delete the credential "{tokens[0]["name"]}" in AWX and run the role again.'
+            f'state is meant to move, delete the credential "{tokens[0]["name"]}" in AWX, run the role again, and '
+            "attach the new credential to any templates of your own."
         )
     session.notices.append(
         f"{mismatch} If that is another cluster, the token stays valid. To revoke it, run there: "

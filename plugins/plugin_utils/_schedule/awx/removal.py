@@ -77,16 +77,13 @@ def find_unapproved_jobs(session: Session, workflow: str) -> Result:
     return {"workflow_jobs": [node["workflow_job"] for node in nodes if not node["job"]]}
 
 
-def find_obsolete_credentials(session: Session, state_credential: str = "") -> Result:
-    """Return the role's credentials and types that the jobs no longer use.
-
-    :param state_credential: the name of the credential that holds the current token.
-    """
+def find_obsolete_credentials(session: Session) -> Result:
+    """Return the role's credentials and types that the jobs no longer use."""
     options = session.options
-    kept_type, kept_names = None, []
+    kept_type, kept_token, kept_name = None, None, None
     if options.is_present:
-        kept_type = session.ids.get("credential_type")
-        kept_names = [state_credential, *([options.name_of("vault")] if options.has_vault else [])]
+        kept_type, kept_token = session.ids.get("credential_type"), session.ids.get("state_credential")
+        kept_name = options.name_of("vault") if options.has_vault else None
     types = [brief(one) for one in session.list_own("credential_types") if one["id"] != kept_type]
     if types and not session.is_superuser:
         names = ", ".join(f'"{one["name"]}"' for one in types)
@@ -96,7 +93,7 @@ def find_obsolete_credentials(session: Session, state_credential: str = "") -> R
         "credentials": [
             brief(one, "credential_type")
             for one in session.list_own("credentials")
-            if one["credential_type"] != kept_type and one["name"] not in kept_names
+            if one["credential_type"] != kept_type and one["id"] != kept_token and one["name"] != kept_name
         ],
         "types": types,
     }

@@ -36,6 +36,8 @@ def plan(session: Session) -> Result:
         raise RequestError("is empty. Set it to the URL of AWX, or set the environment variable CONTROLLER_HOST")
     client.find_root()
     found = session.find_named()
+    if options.state_namespace and (credential := account.find_credential(session, found.get("job_template", {}))):
+        found["state_credential"] = credential
     planned = (installation.plan_installation if options.is_present else removal.plan_removal)(session, found)
     state = account.describe_account(options, found.get("job_template", {}))
     account.report_abandoned_account(session, state["earlier_namespace"])

@@ -39,7 +39,8 @@
 
 - name: Create the credential for the state
   awx.awx.credential:
-    name: "{{ __schedule_awx_state_name }}"
+    name: "{{ __schedule_awx.found.state_credential | default(__schedule_awx_state_name) }}"
+    new_name: "{{ __schedule_awx_state_name }}"
     description: "{{ __schedule_awx.mark }}"
     organization: "{{ __schedule_awx_ids.organization }}"
     credential_type: "{{ __schedule_awx_token.type }}"
@@ -65,4 +66,6 @@
   loop_control:
     loop_var: __schedule_item
   no_log: true
-  when: schedule_awx_update_secrets | bool and __schedule_awx_ids[__schedule_item] != '' and not ansible_check_mode
+  when:
+    - schedule_awx_update_secrets | bool or __schedule_item == 'state_credential'
+    - __schedule_awx_ids[__schedule_item] != '' and not ansible_check_mode

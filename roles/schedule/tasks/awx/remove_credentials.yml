@@ -5,8 +5,6 @@
 - name: Find the credentials that no job needs
   selfheal.cluster.schedule_step:
     step: find_obsolete_credentials
-    data:
-      state_credential: "{{ __schedule_awx_state_name }}"
   register: __schedule_awx_obsolete
 
 - name: Remove each credential

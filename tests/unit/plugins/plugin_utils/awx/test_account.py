@@ -6,6 +6,8 @@
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 
+from tests.harness.awx.api import KUBERNETES
+
 
 def existing(site, kinds, issued_for="new", owner=None):
     annotations = {"selfheal.cluster/awx": owner or site.awx.url, "kubernetes.io/service-account.uid": issued_for}
@@ -38,10 +40,34 @@ def test_account_of_another_awx_is_never_replaced(site):
     assert site.run("check_account", existing=theirs, earlier_namespace="") == {"own": [], "stale": []}
 
 
-def test_credential_has_the_name_that_earlier_releases_gave_it(empty):
+def test_name_of_the_credential_does_not_depend_on_its_token(empty):
     secret = {"token": "dG9rZW4=", "ca.crt": "b25lCg=="}
     credential = empty.run("describe_credential", secret=secret, host="https://k.test", ca_cert="two")
-    assert (credential["name"], credential["inputs"]["ssl_ca_cert"]) == ("heal state 0f953be4", "one\ntwo")
+    assert (credential["name"], credential["inputs"]["ssl_ca_cert"]) == ("heal state", "one\ntwo")
+
+
+def add_token(site, name, **fields):
+    return site.add(
+        "credentials", name, credential_type=site.awx.one("credential_types", name=KUBERNETES)["id"], **fields
+    )
+
+
+def test_credential_that_the_jobs_of_release_2_use_is_kept(site):
+    site.configure(state_namespace="state")
+    assert "state_credential" not in site.run("plan")["found"]
+    of_failed_trial, used = (add_token(site, f"heal state {digest}") for digest in ("0a1b2c3d", "0f953be4"))
+    site.template["credentials"] = [used["id"]]
+    assert site.run("plan")["found"]["state_credential"] == str(used["id"])
+    site.ids["state_credential"] = used["id"]
+    assert [one["name"] for one in site.run("find_obsolete_credentials")["credentials"]] == [of_failed_trial["name"]]
+
+
+def test_credential_of_a_user_is_not_overwritten(site):
+    add_token(site, "heal state", description="made by hand")
+    site.run("plan")
+    site.configure(state_namespace="state")
+    with pytest.raises(PluginError, match="not created by this role: state credential"):
+        site.run("plan")
 
 
 def test_namespace_with_other_config_maps_gets_no_new_token(site):
