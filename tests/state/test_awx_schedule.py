@@ -22,6 +22,7 @@ from tests.harness.ansible.bundle import with_bundle
 from tests.harness.ansible.command import Ansible
 from tests.harness.awx.api import API, TOKEN, awx
 from tests.harness.awx.jobs import Jobs, UpdateFailed
+from tests.harness.awx.team import HEAL, TeamTemplate, refused
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join
 from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
@@ -223,6 +224,44 @@ def test_example_sets_up_the_state_and_reports_each_way_to_fail(site):
     assert site.awx.all("notification_templates") == [site.people]
 
 
+@pytest.mark.timeout(1200)
+def test_template_of_a_team_obeys_the_pause_across_an_upgrade_and_a_new_token(site):
+    site.run_role = partial(site.run_role, awx_operations=["pause"], awx_approvers=[], awx_notify=[])
+    assert "Commit and push" in site.run_role().text
+    site.run_role().ok()
+    site.wait_for_status(200)
+    (paused,) = site.jobs.launch("selfheal pause", extra_data={"for": "1h"})
+    assert paused.status == "successful", paused.output
+
+    team = TeamTemplate(site.awx, site.jobs)
+    advice = r'attach its credential \\?"(.+?)\\?" .*? add topology_memory: (\S+)'
+    credential, memory = re.search(advice, team.fails()).groups()
+    team.set_variables(topology_memory=memory.replace("<schedule_awx_state_namespace>", site.namespace))
+    assert "attach its credential" in team.fails()
+    team.attach(credential)
+    sees_pause = [{**HEAL, "register": "result"}, {"assert": {"that": "result.memory.paused is string"}}]
+    team.succeeds(sees_pause)
+
+    leaked = dict(site.credential()["inputs"])
+    site.api.request("DELETE", site.path("serviceaccounts"))
+    site.wait_for_status(401)
+    pause = {"selfheal.cluster.membership_pause": {"topology": "chat", "for": "0"}}
+    stop = {"selfheal.cluster.maintenance": {"topology": "chat", "node": site.nodes[0].name}}
+    output = team.succeeds([step for task in (HEAL, pause, stop) for step in refused(task, site.namespace)]).output
+    assert leaked["bearer_token"] not in output
+
+    site.credential()["name"] = "selfheal state 0a1b2c3d"  # as in release 2
+    site.run_role(awx_update_secrets=False).ok()
+    assert site.credential()["name"] == credential
+    site.wait_for_status(200)
+    team.succeeds(sees_pause)
+    assert [node.peers() for node in site.nodes] == [set()] * 3
+
+    site.jobs.launch("selfheal pause", extra_data={"for": "0"})
+    assert team.succeeds().changed
+    assert is_whole(site.nodes)
+
+
 @pytest.mark.extended
 @pytest.mark.timeout(1200)
 def test_state_set_up_is_predicted_and_renewed(site):
@@ -290,12 +329,13 @@ def test_replaced_token_is_not_replaced_again(site, deleted):
     site.run_role = partial(site.run_role, awx_operations=[], awx_approvers=[], awx_notify=[])
     assert "Commit and push" in site.run_role().text
     site.run_role().ok()
-    first = site.credential()["id"]
+    first, number = site.credential()["inputs"]["bearer_token"], site.credential()["id"]
     site.api.request("DELETE", site.path(deleted))
     site.run_role().ok()
-    second = site.credential()["id"]
+    second = site.credential()["inputs"]["bearer_token"]
     assert "changed=0" in site.run_role().ok().text
-    assert site.credential()["id"] == second != first
+    assert site.credential()["inputs"]["bearer_token"] == second != first
+    assert (site.credential()["id"], site.credential()["name"]) == (number, "selfheal state")
 
 
 @pytest.mark.extended
