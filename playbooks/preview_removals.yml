@@ -4,11 +4,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The first job of an approval workflow. It publishes converge_remove as an artifact, or fails if nothing can be removed.
 - name: Read all topologies
-  ansible.builtin.import_playbook: status.yml
+  hosts: "{{ 'run' | selfheal.cluster.play_hosts }}"
+  gather_facts: false
+  # Other strategies ignore run_once.
+  strategy: ansible.builtin.linear
   vars:
-    # A cluster with a member to remove is not whole, and a failed job would ask no one. Without the state, though, the
-    # preview cannot tell whether a removal is waiting.
-    topology_fail_on: [state_unusable]
+    __playbook_step: read
+  tasks:
+    - name: Read all topologies
+      ansible.builtin.import_tasks: tasks/run.yml
+      vars:
+        # A cluster with a member to remove is not whole, and a failed job would ask no one. Without the state, though,
+        # the preview cannot tell whether a removal is waiting.
+        topology_fail_on: [state_unusable]
+
+- name: Report
+  ansible.builtin.import_playbook: report.yml
 
 - name: Propose the removals
   hosts: "{{ 'run' | selfheal.cluster.play_hosts }}"

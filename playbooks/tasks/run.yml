@@ -36,9 +36,7 @@
     - name: Run the role for this topology
       ansible.builtin.include_role:
         name: selfheal.cluster.converge
-        tasks_from: "{{ __playbook_run.pending[inventory_hostname] | default('main' if __playbook_step == 'converge' else 'read') }}"
-      vars:
-        __converge_node: "{{ __playbook_node | default('') }}"
+        tasks_from: "{{ 'for_playbook' if __playbook_step == 'converge' else 'read' }}"
 
   rescue:
     - name: Keep the failure for the report
@@ -50,7 +48,8 @@
   always:
     - name: Add the outcome to the statistics
       selfheal.cluster.playbook_step:
-        step: stats
+        step: record
+        after_role: true
       vars:
         ansible_connection: local
         ansible_become: false

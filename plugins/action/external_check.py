@@ -10,3 +10,4 @@ from ..plugin_utils._actions.module_action import ModuleAction
 class ActionModule(ModuleAction):
     module = "selfheal.cluster.external_check"
     command = COMMAND
+    is_read_only = True

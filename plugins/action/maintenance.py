@@ -13,11 +13,13 @@ from ansible.utils.display import Display
 from ..module_utils._state.safeguards.maintenance import process_identity
 from ..modules.maintenance import COMMAND
 from ..plugin_utils._actions.module_action import ModuleAction
-from ..plugin_utils._inventory.machines import all_hosts, describe_machines, discovered_node_name
+from ..plugin_utils._inventory.machines import describe_machines, discovered_node_name
 from ..plugin_utils._inventory.source_options import TopologyError
 from ..plugin_utils._rolling.changes import describe_progress, note_call, note_own_change
 from ..plugin_utils._runner.interruption import is_interrupted
 from ..plugin_utils._topology.batch import hosts_in_step
+from ..plugin_utils._topology.caller import Caller, Kind
+from ..plugin_utils._topology.definition import TopologyDefinition
 
 
 class ActionModule(ModuleAction):
@@ -27,7 +29,7 @@ class ActionModule(ModuleAction):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
-        if task_vars and "__rolling_step" not in task_vars:
+        if task_vars and self.kind is not Kind.ROLLING:
             self._note_progress(result, task_vars["inventory_hostname"])
         if is_interrupted() and not result.get("failed"):  # the next task would stop the member
             return {**result, "failed": True, "msg": "the task was interrupted. It is safe to run the play again"}
@@ -49,8 +51,7 @@ class ActionModule(ModuleAction):
         """Warn if each server would keep its own record. Raise TopologyError if they could then stop together."""
         given, host = self._task.args, variables["inventory_hostname"]
         if (
-            self._named
-            or self._task.delegate_to not in (None, host)
+            self._task.delegate_to not in (None, host)
             or self._connection.transport == "local"
             or host in variables["groups"].get("topologies", ())
             or given.get("memory", variables.get("topology_memory")) is not None
@@ -64,10 +65,14 @@ class ActionModule(ModuleAction):
             raise TopologyError(f"{cause}, and this play would stop several members at once. {remedy}")
         Display().warning(f"{cause}, such as one that an earlier run has left. {remedy}")
 
-    def _given_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+    def _complete_options(
+        self, caller: Caller, topology: TopologyDefinition | None, given: Mapping[str, Any]
+    ) -> Mapping[str, Any]:
         """Add the arguments that come from the play: its process, its machines, its batch and its progress."""
-        self._check_for_separate_records(variables)
-        ansible, node, known = parent_process(), str(self._task.args.get("node")), all_hosts(variables)
+        variables = caller.variables
+        if not (topology and topology.host):
+            self._check_for_separate_records(variables)
+        ansible, node, known = parent_process(), str(self._task.args.get("node")), set(variables["groups"]["all"])
 
         def member_or_host(host: str) -> str:
             return discovered_node_name(variables["hostvars"].raw_get(host)) or host
@@ -82,6 +87,6 @@ class ActionModule(ModuleAction):
             "holder": process_identity((ansible and ansible.pid) or os.getpid()),
             "machines": describe_machines([*hosts, *[node] * is_host], variables, self._templar),
             "batch": batch and [member_or_host(host) for host in batch],
-            **self._task.args,
+            **given,
             **({"node": member_or_host(node)} if is_host else {}),
         }

@@ -3,19 +3,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The action plugin that runs the module ``membership_info`` inside the controller process when possible."""
 
+from collections.abc import Mapping
 from typing import Any
 
 from ..modules.membership_info import COMMAND
 from ..plugin_utils._actions.module_action import ModuleAction
 from ..plugin_utils._inventory.machines import NAMED_VARIABLE
+from ..plugin_utils._topology.caller import Caller
+from ..plugin_utils._topology.definition import TopologyDefinition
 
 
 class ActionModule(ModuleAction):
     module = "selfheal.cluster.membership_info"
     command = COMMAND
+    is_read_only = True
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        variables, host = task_vars or {}, str(self._task.args.get("node"))
-        if host in variables["hostvars"] and (named := variables["hostvars"].raw_get(host).get(NAMED_VARIABLE)):
-            self._task.args = {**self._task.args, "node": named["node"]}
-        return super().run(tmp, task_vars)
+    def _complete_options(
+        self, caller: Caller, topology: TopologyDefinition | None, given: Mapping[str, Any]
+    ) -> Mapping[str, Any]:
+        host = caller.inventory.hosts.get(str(given.get("node")))
+        node = host and host.vars.get(NAMED_VARIABLE, {}).get("node")
+        return {**given, "node": node} if node else given

@@ -10,4 +10,5 @@ from ..plugin_utils._actions.module_action import ModuleAction
 class ActionModule(ModuleAction):
     module = "selfheal.cluster.nodes_info"
     command = COMMAND
+    is_read_only = True
     needs_driver = False

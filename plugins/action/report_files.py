@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
+from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._io.awx_job import export_awx_launch
@@ -20,8 +21,8 @@ from ..plugin_utils._report.words import topology_status
 from ..plugin_utils._report.writing import FILES_SPEC, write_files
 
 _SPEC = {
-    "results": {"type": "dict", "required": True},
-    "failures": {"type": "dict", "default": {}},
+    "results": {"type": "dict"},
+    "failures": {"type": "dict"},
     **FILES_SPEC,
 }
 
@@ -38,11 +39,30 @@ class ActionModule(ActionBase):
         variables = task_vars or {}
         warn_of_typos(variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
         options = self.validate_argument_spec(_SPEC, required_one_of=[["page", "metrics"]])[1]
-        topology_results = _parse_results(options["results"], options["failures"])
+        topology_results = _parse_results(*_find_outcomes(options, variables))
         return {
             "statuses": {one.topology: topology_status(one).label for one in topology_results},
             **write_files(topology_results, options, variables, self._task.check_mode),
         }
+
+
+def _find_outcomes(options: Mapping[str, Any], variables: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    """Return the results and the failures by topology. The default is what the role converge has left on the hosts."""
+    results, failures, topologies = dict[str, Any](), dict[str, Any](), variables["groups"].get("topologies", ())
+    for host in variables["ansible_play_hosts_all"] if None in (options["results"], options["failures"]) else ():
+        own = variables["hostvars"].raw_get(host)
+        results |= own.get("__converge_results", {})
+        if "__converge_results" in own:  # hooks and task files have completed the last one
+            results[own["__converge"]["name"]] = own["converge_result"]
+        elif host in topologies or "converge_result" in own:
+            results[host], failures[host] = own.get("converge_result", {}), own.get("converge_failure")
+    if options["results"] is None and not results:
+        raise AnsibleActionFail(
+            "no host of this play has a result. Run the role selfheal.cluster.converge first, or set report_results"
+        )
+    return [
+        found if options[key] is None else options[key] for key, found in (("results", results), ("failures", failures))
+    ]
 
 
 def _parse_results(results: Mapping[str, Any], failures: Mapping[str, Any]) -> list[TopologyResult]:

@@ -23,8 +23,9 @@ from ..module_utils._model.names import abbreviate_names
 from ..module_utils._model.options import check_known_choice
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._state.safeguards.maintenance import RUNNING, STOPPED
+from ..plugin_utils._actions.module_action import ModuleAction
 from ..plugin_utils._inventory.escaping import escape_templates
-from ..plugin_utils._inventory.machines import all_hosts, find_discovered_hosts
+from ..plugin_utils._inventory.machines import find_discovered_hosts
 from ..plugin_utils._report.table import TableLine, wrap_text
 from ..plugin_utils._report.terminal import print_lines
 from ..plugin_utils._rolling.changes import count_changes, has_changed_since
@@ -33,6 +34,7 @@ from ..plugin_utils._rolling.planner import RollingPlanner
 from ..plugin_utils._rolling.report import RollingProgress
 from ..plugin_utils._rolling.tasks import TaskFile
 from ..plugin_utils._runner.exit_report import set_exit_report
+from ..plugin_utils._topology.caller import Kind
 from ..plugin_utils._topology.user_hosts import describe_missing_hosts, describe_user_hosts, resolve_list
 from . import maintenance, membership_info, nodes_info
 
@@ -215,13 +217,14 @@ class ActionModule(ActionBase):
         self._operations += result.get("operations", ())
         return {key: result[key] for key in _KEPT_KEYS if key in result}
 
-    def _call(self, plugin: type[ActionBase], arguments: Result, shows_warnings: bool = True) -> dict[str, Any]:
+    def _call(self, plugin: type[ModuleAction], arguments: Result, shows_warnings: bool = True) -> dict[str, Any]:
         """Run the action plugin of one of the collection's modules on the topology's host."""
         task = self._task.copy()
         task.args = dict(arguments)
         action = plugin(task, *self._plugin_arguments[0], **self._plugin_arguments[1])
+        action.kind = Kind.ROLLING
         try:
-            result = dict(action.run(task_vars={**self._variables, "__rolling_step": True}))
+            result = dict(action.run(task_vars=self._variables))
         except AnsibleConnectionFailure:
             raise
         except AnsibleError as error:
@@ -256,7 +259,9 @@ class ActionModule(ActionBase):
         skip = resolve_list("rolling_skip", self._variables, self._templar)
         machines = describe_user_hosts(self._variables, self._templar)
         named = find_discovered_hosts(self._topology_name, self._variables)
-        planner = RollingPlanner(self._topology_name, info, nodes, machines, all_hosts(self._variables), named)
+        planner = RollingPlanner(
+            self._topology_name, info, nodes, machines, set(self._variables["groups"]["all"]), named
+        )
         by_machine = self._resolve("rolling_unit") == "machine"
         leader_first = self._resolve_flag("rolling_leader_first", False)
         will_return = resolve_list("rolling_will_return", self._variables, self._templar)

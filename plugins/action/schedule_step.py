@@ -29,6 +29,7 @@ from ..plugin_utils._schedule.ignored_variables import check_login, find_ignored
 from ..plugin_utils._schedule.mentions import values_in_data
 from ..plugin_utils._schedule.outdated_lists import describe_outdated_list, may_become_current
 from ..plugin_utils._schedule.own_installation import Installation, find_own_installation
+from ..plugin_utils._schedule.own_playbook import check_own_playbook
 from ..plugin_utils._schedule.pauses import ScheduledTopologies
 from ..plugin_utils._schedule.plain_secrets import find_secret_url_line
 from ..plugin_utils._schedule.project import Controller
@@ -138,6 +139,7 @@ class ActionModule(ActionBase):
         project = find_project(inventories, files, controller, self._resolve("__schedule_has_vault_password"))
         late = describe_late_hooks(project.task_options) if self._resolve("__schedule_loops") else ""
         self._warn([*project.warnings, *filter(None, [late])])
+        check_own_playbook(str(self._resolve("schedule_playbook")), project, inventories, self._loader)
         self._check_unit_settings()
         installation = self._find_installation()
         if project.lacks_ssh_key and not (installation.user or self._resolve("__schedule_may_have_ssh_key")):

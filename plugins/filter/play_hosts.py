@@ -12,9 +12,10 @@ from ansible.errors import AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from jinja2 import pass_context
 
-from ..plugin_utils._inventory.cluster_file import ADD_HOST
+from ..module_utils._io.awx_job import current_awx_job
+from ..plugin_utils._inventory.cluster_file import ADD_HOST, DEFINITION_GROUP_PREFIX
 from ..plugin_utils._inventory.extra_vars import describe_dropped_words
-from ..plugin_utils._inventory.unlisted_hosts import unlisted_topologies_within_limit
+from ..plugin_utils._inventory.playbooks import is_own_playbook
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import failed_task_result, host_results
 
@@ -23,7 +24,8 @@ _CLUSTER_FILE_READERS = {"auto", "ansible.builtin.auto", "ansible.legacy.auto", 
 _INVENTORY_HINT = (
     "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml "
     "selfheal.cluster.converge'. If you already passed one, see the errors above. "
-    f"{ADD_HOST}."
+    "The playbooks need the topologies as hosts, so the file must not set topology_hosts: false. In AWX they need an "
+    "inventory of their own, whose source has the variable SELFHEAL_CLUSTER_DISCOVER: false."
 )
 
 
@@ -31,10 +33,13 @@ _INVENTORY_HINT = (
 def play_hosts(variables: Any, play: str, allow: list[str] | None = None, needs_schedule: object = False) -> list[str]:
     """Return the host patterns for one play of the collection's playbooks. See play_hosts.yml."""
     topologies = list(variables.get("groups", {}).get("topologies", ()))
-    within_limit = {*variables.get("ansible_play_hosts_all", ()), *unlisted_topologies_within_limit()}
+    within_limit = set(variables.get("ansible_play_hosts_all", ()))
     if play == "run":
         sources, limit = variables.get("ansible_inventory_sources", ()), variables.get("ansible_limit")
+        is_data = not topologies and any(one.startswith(DEFINITION_GROUP_PREFIX) for one in variables.get("groups", ()))
         problem = describe_dropped_words(variables)
+        if is_data and is_own_playbook() and not (current_awx_job() or context.CLIARGS.get("syntax")):
+            problem = f"The inventory has its topologies only as data. {ADD_HOST}."
         if problem := problem or why_play_has_no_topologies(topologies, sources, limit, within_limit):
             raise AnsibleFilterError(problem)
     elif "hostvars" in variables:  # hostvars is missing before the first play, and in a syntax check

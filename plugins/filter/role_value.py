@@ -12,9 +12,7 @@ from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
 from ..plugin_utils._inventory.source_options import PluginError, strip_ansible_tags
-from ..plugin_utils._inventory.unlisted_hosts import take_part_in_patterns
-from ..plugin_utils._report.table import diagram_lines, summary_line
-from ..plugin_utils._report.topology_result import parse_result
+from ..plugin_utils._report.table import result_text
 from ..plugin_utils._schedule import kubernetes_objects as objects
 from ..plugin_utils._schedule.kubernetes_files import check_size, kustomize_files, place_files, secret_references
 from ..plugin_utils._schedule.kubernetes_yaml import format_manifest
@@ -37,18 +35,8 @@ def failure_text(result: Mapping[str, Any], no_log: Any) -> str:
     return text[: bare.start()] + undefined if bare else text or "a task failed"
 
 
-def checking_hosts(file: str) -> str:
-    """Return the file. Ansible calls this as it loads a play, which then fails if it is for a topology without host."""
-    take_part_in_patterns()
-    return file
-
-
-def result_text(result: Any, check_mode: bool = False) -> str | list[str]:
-    """Return the summary of a run, or the diagram and the plan of an inspection."""
-    parsed = parse_result("", result)
-    if parsed.plan is None:
-        return summary_line(parsed, check_mode)
-    return [line.text for line in diagram_lines([parsed])][:-1]  # the last line is empty
+def role_result(result: Any, topology: str, check_mode: bool) -> str | list[str]:
+    return result_text(topology, result, check_mode)
 
 
 def schedule_sources(
@@ -168,9 +156,8 @@ def _is_utf8(content: bytes) -> bool:
 
 
 _FUNCTIONS: tuple[Callable[..., Any], ...] = (
-    checking_hosts,
     failure_text,
-    result_text,
+    role_result,
     schedule_sources,
     schedule_pod_spec,
     rename_references,

@@ -23,9 +23,9 @@ EXAMPLES: |
   ---
   - name: Show the result
     ansible.builtin.debug:
-      msg: "{{ converge_result | selfheal.cluster.role_value('result_text') }}"
+      msg: "{{ converge_result | selfheal.cluster.role_value('role_result', 'chat', false) }}"
 RETURN:
   _value:
     description: The function's result.
     type: raw
-    sample: connected 2, pruned 0; now 3 of 3 nodes in one cluster
+    sample: "chat: connected 2, pruned 0; now 3 of 3 nodes in one cluster"

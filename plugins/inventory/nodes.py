@@ -12,16 +12,13 @@ author:
 description:
   - Reads a cluster file, such as C(app.cluster.yml), which defines your topologies (clusters) once. Pass it with C(-i).
     The collection's playbooks then heal these topologies, and its modules and lookup find them by name.
-  - The file changes nothing for your other plays, in any order of the inventories. It may lie in your inventory's
-    directory, and a topology may have the name of your servers' group.
-  - Each discovered node is a host in the group C(cluster_<topology>), with the variables C(node_name),
-    C(node_address), C(node_port) (the cluster's port, or none), C(node_state) and C(node_attributes).
+  - Beside other inventories, and in an import into AWX, the file is only data. It adds no host and queries nothing.
+    It may lie in your inventory's directory.
+  - As the only source, or with O(discover=true), it is a dynamic inventory. Each node is then a host in the group
+    C(cluster_<topology>), with the variables C(node_name), C(node_address), C(node_port) (the cluster's port, or
+    none), C(node_state) and C(node_attributes).
   - A node that matches one of your machines by name or address is that host, with its own variables and connection.
-    It has the node's variables only in a play for one of the node's groups.
-    Any other node is named C(<topology>.<node name>), and C(ansible_host) is its address. It is in the group C(all)
-    only if you have no other hosts, or with O(hostnames), O(pod_hosts=true) or O(topology_hosts=false).
-  - Each topology also has a host in the group C(topologies), whose tasks run on the controller. A play gets it only by
-    naming it or that group, and never through C(all) or a wildcard.
+    Any other node is named C(<topology>.<node name>), and C(ansible_host) is its address.
 extends_documentation_fragment:
   - ansible.builtin.constructed
   - ansible.builtin.inventory_cache
@@ -53,10 +50,9 @@ options:
     required: true
   discover:
     description:
-      - Whether to discover nodes. With V(false) the inventory contains only the topologies, which is enough to converge
-        them.
+      - Whether the nodes become hosts. By default they do if the run has only cluster files, or if you set
+        O(hostnames), O(pod_hosts=true) or O(topology_hosts=false).
     type: bool
-    default: true
     env:
       - name: SELFHEAL_CLUSTER_DISCOVER
   hostnames:
@@ -65,7 +61,6 @@ options:
         one that is defined and not empty is used.
       - If your inventory has a host of that name, the node is that host, with its variables and its connection. The
         plugin then sets no C(ansible_) variable, except through O(compose), and no C(node_) variable that you have set.
-      - The inventories that follow the cluster file are read twice, so put a slow one before it.
       - If a node gets no name, or two nodes get the same name, that is an error, and no node of the topology becomes a
         host. The option cannot be combined with O(pod_hosts).
     type: list
@@ -80,11 +75,11 @@ options:
     default: false
   topology_hosts:
     description:
-      - Whether each topology has a host, which the collection's playbooks need. Set V(false) in a file that is only an
-        inventory. Tasks and the role still find its topologies by name.
+      - Whether each topology is a host in the groups C(topologies) and C(all), whose tasks run on the controller. By
+        default it is one only if all playbooks on the command line are this collection's, which need that host.
+      - Set V(false) in a file that is only an inventory. Tasks and the role still find its topologies by name.
       - With V(false) and O(pod_hosts=true), C(config.namespace) may be V(*) for all namespaces.
     type: bool
-    default: true
   filters:
     description:
       - Which discovered nodes become hosts. The first entry whose condition is true decides. If none is true, the node
@@ -102,15 +97,16 @@ notes:
     special meaning in host patterns. Files in C(host_vars) apply under either spelling, and the one with dashes wins. A
     node is skipped and reported as an error if its default name is already in use.
   - A topology cannot have the name of another inventory's host, unless that host is in the group C(topologies).
-  - C(ansible-inventory --export), with which AWX imports, stores each topology in an empty group instead of a host, and
-    leaves out the nodes that are not in C(all). With E(SELFHEAL_CLUSTER_DISCOVER=false), it has the topologies' hosts.
+  - C(ansible-inventory --export), with which AWX imports, has the topologies' hosts if
+    E(SELFHEAL_CLUSTER_DISCOVER=false) is set.
+  - If the file adds hosts, the inventories that follow it are read twice, so pass it last.
   - If a condition in O(filters) raises an error for one node, or O(strict=true) finds an error in one node, no node of
     that topology becomes a host. A O(keyed_groups) key that is a number or a boolean is converted to text.
   - It is an error if two files define the same topology, if a key is set twice with different values, or if an option
     is indented too little or too much.
-  - A topology that is invalid, or whose discovery fails, keeps its host if possible and does not affect other
+  - A topology that is invalid, or whose discovery fails, does not affect other
     topologies. Each problem is printed as an error after the file is read, and a task that uses an invalid topology
-    fails with the reason. A play for the group of its nodes fails too. To abort every run, set
+    fails with the reason. A topology without nodes has no group. To abort every run, set
     E(ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true).
   - A secret that is a template in the file stays a template in the host's variables. A secret in plain text, or in a
     file that is encrypted with Ansible Vault, is read from the file when a task needs it. Discovered data is never
@@ -168,11 +164,12 @@ from weakref import WeakKeyDictionary
 from ansible import context
 from ansible.errors import AnsibleError, AnsibleParserError, AnsibleUndefinedVariable
 from ansible.inventory.data import InventoryData
+from ansible.inventory.group import Group
 from ansible.inventory.host import Host
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable
 from ansible.template import trust_as_template
-from ansible.vars.plugins import get_vars_from_inventory_sources
+from ansible.utils.display import Display
 
 from ..module_utils._config.topology import discovery_options_with_defaults
 from ..module_utils._model.nodes import COMPLETE, Discovery
@@ -192,14 +189,14 @@ from ..plugin_utils._inventory.cluster_file import (
     host_name,
     host_vars,
     invalid_topology_vars,
-    load_vars_files,
 )
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
-from ..plugin_utils._inventory.group_variables import IS_READING_GROUPS
 from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.machines import DISCOVERED_VARIABLE
 from ..plugin_utils._inventory.named_hosts import NamedHosts
+from ..plugin_utils._inventory.other_inventories import IS_READING_GROUPS, OtherInventories
 from ..plugin_utils._inventory.placement import Placement
+from ..plugin_utils._inventory.playbooks import describe_play_without_hosts, list_plays_of_run, needs_topology_hosts
 from ..plugin_utils._inventory.pod_hosts import CONTAINER, CONTAINER_VARIABLE, describe_login, list_pod_hosts
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
@@ -218,6 +215,8 @@ from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host
 
 type _Nodes = list[dict[str, Any]]
 _MAX_CONCURRENT_DISCOVERIES = 8
+_DISCOVER_VARIABLE = "SELFHEAL_CLUSTER_DISCOVER"
+_OPTIONS_FOR_NODES = ("compose", "filters", "groups", "keyed_groups")
 _KEYED_GROUP_VARIABLE = trust_as_template("__keyed_group")
 _LOCAL_TMP_OF_SCHEDULE = trust_as_template(
     f"{{{{ {os.environ.get('ANSIBLE_LOCAL_TEMP') or '$HOME/.ansible/tmp'!r} "
@@ -252,8 +251,12 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             return  # it only lies in the directory that the source lists
         if os.environ.get(SCHEDULE_VARIABLE) and "ansible_remote_tmp" not in self.inventory.groups["all"].get_vars():
             self.inventory.set_variable("all", "ansible_remote_tmp", _LOCAL_TMP_OF_SCHEDULE)
-        self._problems = InventoryProblems(path)
-        self._path, self._named_hosts = path, NamedHosts(self.inventory, loader, path)
+        if any(os.path.realpath(path) in files for files in _FILES_BY_INVENTORY.get(self.inventory, {}).values()):
+            return  # it is named beside the directory that has it
+        self._path, self._problems = path, InventoryProblems(path)
+        self._others = OtherInventories(self.inventory, loader, path)
+        self._named_hosts = NamedHosts(self.inventory, self._others, self.templar)
+        self._variables: dict[str, Mapping[str, Any]] = {}
         try:
             self._read_cluster_file(path, cache)
         except (PluginError, AnsibleError) as error:
@@ -273,17 +276,43 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 "hostnames",
             )
         keep_topologies(path, self.get_option("topologies"))
-        has_hosts = self.get_option("topology_hosts")
-        is_inventory = not has_hosts or self.get_option("pod_hosts") or bool(self.get_option("hostnames"))
-        self._placement = Placement(self.inventory, self.loader, path, has_hosts, is_inventory)
-        topologies = self._add_topologies(path)
-        if self.get_option("discover"):
+        has_hosts, has_nodes = self._choose_hosts()
+        self._stop_plays_without_hosts(has_hosts, has_nodes)
+        topologies = self._add_topologies(path, has_hosts)
+        if has_nodes:
             nodes_by_topology = self._fetch_nodes(topologies, path, cache)
-            for topology in self._placement.topologies:  # in the order of the file, whichever of them were in the cache
-                if topology in nodes_by_topology:
-                    self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])
-                else:
-                    self._placement.unknown_groups.add(group_name(topology))
+            for topology in filter(nodes_by_topology.__contains__, topologies):  # in the order of the file
+                self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])
+        elif self.get_option("discover") is None and (unused := next(filter(self.get_option, _OPTIONS_FOR_NODES), "")):
+            raise PluginError(
+                f"{unused}: has no effect, because beside other inventories a cluster file lists no nodes. To get the "
+                "nodes as hosts, add the line 'discover: true'",
+                unused,
+            )
+
+    def _choose_hosts(self) -> tuple[bool, bool]:
+        """Return whether the topologies become hosts, and whether the nodes do."""
+        has_hosts, has_nodes = self.get_option("topology_hosts"), self.get_option("discover")
+        # AWX imports each source alone, with --export, and its inventory may have others.
+        is_export = bool(context.CLIARGS.get("export"))
+        if has_nodes is None:
+            is_requested = self.get_option("hostnames") or self.get_option("pod_hosts") or has_hosts is False
+            has_nodes = is_requested or not (self._others.files or is_export)
+        if has_hosts is None:
+            is_for_schedule = os.environ.get(_DISCOVER_VARIABLE, "").lower() in ("false", "no", "off", "0")
+            has_hosts = needs_topology_hosts() or (is_export and is_for_schedule)
+        return bool(has_hosts), bool(has_nodes)
+
+    def _stop_plays_without_hosts(self, has_hosts: bool, has_nodes: bool) -> None:
+        def is_users(name: str) -> bool:
+            return bool(self._others.find_hosts(name) or any(one.get_hosts() for one in self._others.find_groups(name)))
+
+        lacks_hosts = not has_hosts and self.get_option("topology_hosts") is None
+        lacks_nodes = not has_nodes and self.get_option("discover") is None
+        names = [str(name) for name in self.get_option("topologies")]
+        if problem := describe_play_without_hosts(list_plays_of_run(), names, is_users, lacks_hosts, lacks_nodes):
+            Display().error(f"{problem} ({self._path})")
+            raise SystemExit(1)  # Ansible would turn an exception into a warning, and go on
 
     def _check_top_level_keys(self, text: str) -> None:
         """Reject unknown top-level keys in the inventory file.
@@ -304,13 +333,12 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             self._problems.add_error(f"topology {topology!r}: {self._problems.format_with_location(error, topology)}")
         return None
 
-    def _add_topologies(self, path: str) -> dict[str, Mapping[str, Any]]:
+    def _add_topologies(self, path: str, has_hosts: bool) -> dict[str, Mapping[str, Any]]:
         """Add each topology, and return the options of the valid ones."""
-        self.inventory.add_group(TOPOLOGIES)
         groups: dict[str, str] = {}
         valid = {}
         for topology, options in self.get_option("topologies").items():
-            if self._call_and_collect_errors(topology, self._add_topology, path, topology, options):
+            if self._call_and_collect_errors(topology, self._read_topology, path, topology, options, has_hosts):
                 if groups.setdefault(group_name(topology), topology) == topology:
                     valid[topology] = options
                 else:
@@ -319,24 +347,33 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                         f"topology {topology!r}: its group name clashes with {other!r}, because both topology names "
                         "map to the same inventory group. Rename one of the two topologies."
                     )
+        placement = Placement(self.inventory, self._others, path)
+        for topology, variables in self._variables.items():
+            if not has_hosts:
+                placement.add_data(topology, variables, may_have_host=self.get_option("topology_hosts") is None)
+                continue
+            try:
+                placement.check_host_name(topology, variables)
+                placement.add_host(topology, variables)
+            except PluginError as error:  # the playbooks must fail for this topology
+                self._problems.add_error(str(error))
+                placement.add_host(f"{TOPOLOGIES}.{topology}", invalid_topology_vars(str(error)))
         return valid
 
-    def _add_topology(self, path: str, topology: str, options: Any) -> bool:
+    def _read_topology(self, path: str, topology: str, options: Any, has_host: bool) -> bool:
+        """Determine a topology's variables, and return whether it is valid."""
         check_topology_name(topology)
         try:
             self._check_topology(path, topology, options)
         except PluginError as error:
             problem = self._problems.format_with_location(error, topology)
-            self._problems.add_error(problem, reported_on_use=self.get_option("topology_hosts"))
-            self._placement.topologies[topology] = invalid_topology_vars(problem)
+            self._problems.add_error(problem, reported_on_use=has_host)
+            self._variables[topology] = invalid_topology_vars(problem)
             return False
         variables = host_vars(path, topology, options, self.templar.is_template)
         if options.get(VARS_FROM):
             variables = deferred_host_vars(variables, options, self.templar.is_template)
-        self._placement.topologies[topology] = variables
-        config = options.get("config")
-        groups = options.get(VARS_FROM), isinstance(config, Mapping) and config.get("hosts")
-        self._placement.used_groups.update(one for one in groups if isinstance(one, str))
+        self._variables[topology] = variables
         return True
 
     def _check_topology(self, path: str, topology: str, options: Any) -> None:
@@ -380,7 +417,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _poll(self, source: Source) -> Discovery | _Nodes:
         if self.get_option("pod_hosts") and any(one.strategy == "kubernetes" for one in source.parts):
-            return list_pod_hosts(source, allows_all_namespaces=not self.get_option("topology_hosts"))
+            return list_pod_hosts(source, allows_all_namespaces=self.get_option("topology_hosts") is False)
         return poll_source(source)
 
     def _check_poll(
@@ -395,15 +432,15 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _resolve_secrets(self, topology: str, options: Mapping[str, Any]) -> set[str]:
         """Return the topology's secrets from its file, from inventory variables, and from extra vars."""
-        host = self.inventory.hosts.get(topology) or Host(topology)
-        entities: list[Any] = [self.inventory.groups["all"], self.inventory.groups[TOPOLOGIES], host]
-        places = [*(context.CLIARGS.get("inventory") or ()), self._path]
-        variables: dict[str, Any] = {}
-        for entity in entities:
-            variables.update(entity.get_vars())
-            with suppress(AnsibleError):  # Ansible reports a broken file when it loads the variables itself
-                variables.update(get_vars_from_inventory_sources(self.loader, places, [entity], "all"))
-        variables = {**self._placement.topologies[topology], **variables, **self._run_variables()}
+        variables = dict(self._variables[topology])
+        for entity in (
+            self.inventory.groups["all"],
+            self.inventory.groups.get(TOPOLOGIES) or Group(TOPOLOGIES),
+            self.inventory.hosts.get(topology) or Host(topology),
+        ):
+            for layer in (entity.vars, *self._others.read_variable_files(entity)):
+                variables.update(layer)
+        variables.update(self._run_variables())
         self.templar.available_variables = variables
         return resolve_secrets({**variables, **options}, self.templar.template)
 
@@ -428,31 +465,48 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return discovery_options_with_defaults({**options, **values})
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
-        if (name := group_name(topology)) in (*self.inventory.hosts, *self._placement.topologies):
+        group = group_name(topology)
+        if self._others.find_hosts(group) or group in self._variables:
             raise PluginError(
-                f"topology {topology!r}: its group {name!r} has the same name as a host. "
+                f"topology {topology!r}: its group {group!r} has the same name as a host. "
                 "Rename the topology or the host."
             )
-        hosts, groups = set(self.inventory.hosts), set(self.inventory.groups)
-        group = self.inventory.add_group(name)
+        if any(one.get_hosts() for one in self._others.find_groups(group)):
+            raise PluginError(
+                f"topology {topology!r}: your inventory already has the group {group!r}, so no node was added to it. "
+                "Rename the topology or your group."
+            )
+        before = {name: (dict(host.vars), list(host.groups)) for name, host in self.inventory.hosts.items()}
+        groups = set(self.inventory.groups)
         try:
             listed = [{f"node_{key}": value for key, value in {"port": None, **node}.items()} for node in nodes]
+            listed = list(filter(self._passes_filters, listed))
             if self.get_option("hostnames"):
                 self._add_named_nodes(topology, group, listed)
                 return
+            machines = self._named_hosts.match_machines([one for one in listed if "node_connection" not in one])
             for variables in listed:
-                self._add_node(topology, group, variables)
+                if machine := machines.get(str(variables["node_name"])):
+                    self._add_machine(topology, machine, variables)
+                else:
+                    self._add_node(topology, group, variables)
         except AnsibleError as error:
-            # Remove the nodes added so far. A play on only some of the nodes would look like a play on the whole
-            # cluster.
-            for host in set(self.inventory.hosts) - hosts:
-                self.inventory.remove_host(self.inventory.hosts[host])
-            for new in set(self.inventory.groups) - groups:
-                self.inventory.remove_group(self.inventory.groups[new])
-            self._placement.unknown_groups.add(name)
+            # A play on only some of the nodes would look like a play on the whole cluster.
+            self._restore(before, groups)
             raise PluginError(
                 f"topology {topology!r}: {error}; no node of this topology was added to the inventory"
             ) from None
+
+    def _restore(self, hosts: Mapping[str, tuple[dict[str, Any], list[Group]]], groups: set[str]) -> None:
+        """Take back all that was added to the inventory since it had these hosts and groups."""
+        for name, host in list(self.inventory.hosts.items()):
+            host.vars, earlier = hosts.get(name, ({}, []))
+            for group in set(host.groups).difference(earlier):
+                group.remove_host(host)
+            if name not in hosts:
+                self.inventory.remove_host(host)
+        for new in set(self.inventory.groups) - groups:
+            self.inventory.remove_group(self.inventory.groups[new])
 
     def _passes_filters(self, variables: Mapping[str, Any]) -> bool:
         self.templar.available_variables = variables
@@ -469,7 +523,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         """
         name = host_name(topology, label)
         known = self.inventory.hosts.get(name)
-        is_taken = name in RESERVED_NAMES or name in self.inventory.groups or name in self._placement.topologies
+        is_taken = name in RESERVED_NAMES or name in self.inventory.groups or name in self._variables
         if is_taken or (known and known.vars.get("node_name") != node):
             other = known.vars.get("node_name") if known else None
             owner = f"node {other!r}" if other else "a group or another host"
@@ -484,34 +538,46 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         label = variables["node_name"]
         if connection := variables.pop("node_connection", {}):
             label = f"{variables['node_attributes']['namespace']}.{variables['node_attributes']['pod_name']}"
-            if CONTAINER_VARIABLE not in self.inventory.groups[group].get_vars():
-                self.inventory.set_variable(group, CONTAINER_VARIABLE, CONTAINER)
-        variables[DISCOVERED_VARIABLE] = True
-        if self._passes_filters(variables) and self._call_and_collect_errors(
+        if not self._call_and_collect_errors(
             topology, self._check_host_name_unused, topology, label, variables["node_name"]
         ):
-            host = self.inventory.hosts[self.inventory.add_host(host_name(topology, label), group)]
-            self._placement.nodes += [] if connection else [host]
-            _set_vars(host, {**variables, **connection})
-            if variables["node_address"]:
-                host.set_variable("ansible_host", variables["node_address"])
-            self._construct(topology, host.name, {})
-            if ":" in label:
-                _set_vars(host, load_vars_files(self.loader, self._path, [Host(f"{topology}.{label}")]))
+            return
+        host = self.inventory.hosts[
+            self.inventory.add_host(host_name(topology, label), self.inventory.add_group(group))
+        ]
+        if connection and CONTAINER_VARIABLE not in self.inventory.groups[group].get_vars():
+            self.inventory.set_variable(group, CONTAINER_VARIABLE, CONTAINER)
+        _set_vars(host, {**variables, DISCOVERED_VARIABLE: True, **connection})
+        if variables["node_address"]:
+            host.set_variable("ansible_host", variables["node_address"])
+        self._construct(topology, host.name, {}, self.get_option("compose"))
+        for layer in self._others.read_variable_files(Host(f"{topology}.{label}")) if ":" in label else ():
+            _set_vars(host, layer)
+
+    def _add_machine(self, topology: str, name: str, variables: dict[str, Any]) -> None:
+        """Add the user's host on which a node runs. It keeps its connection and its variables."""
+        own = self._named_hosts.list_own_variables(name)
+        compose = {
+            key: one
+            for key, one in self.get_option("compose").items()
+            if not (key.startswith("ansible_") or key in own)
+        }
+        self._named_hosts.add(name, group_name(topology), variables)
+        self._construct(topology, name, variables, compose)
 
     def _add_named_nodes(self, topology: str, group: str, nodes: _Nodes) -> None:
         """Add the nodes under the names that ``hostnames`` gives them, once all names are known to be usable."""
         chosen: dict[str, dict[str, Any]] = {}
-        for variables in filter(self._passes_filters, nodes):
+        for variables in nodes:
             name, node = self._evaluate_hostnames(variables), variables["node_name"]
             if chosen.setdefault(name, variables) is not variables:
                 raise AnsibleError(
                     f"hostnames: the nodes {chosen[name]['node_name']} and {node} both get the name {name!r}"
                 )
-            self._named_hosts.check_name(name, node, group, _FILES_BY_INVENTORY[self.inventory])
+            self._named_hosts.check_name(name, node, _FILES_BY_INVENTORY[self.inventory])
         for name, variables in chosen.items():
             self._named_hosts.add(name, group, variables)
-            self._construct(topology, name, variables)
+            self._construct(topology, name, variables, self.get_option("compose"))
 
     def _evaluate_hostnames(self, variables: Mapping[str, Any]) -> str:
         """Return the first value that is defined and not empty."""
@@ -524,14 +590,14 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             f"{', '.join(variables)}"
         )
 
-    def _construct(self, topology: str, name: str, of_node: dict[str, Any]) -> None:
+    def _construct(self, topology: str, name: str, of_node: dict[str, Any], compose: Mapping[str, Any]) -> None:
         """Apply the options ``compose``, ``groups`` and ``keyed_groups``.
 
         :param of_node: the variables of the node that the host may lack.
         """
         host = self.inventory.hosts[name]
         strict = self.get_option("strict")
-        self._set_composite_vars(self.get_option("compose"), of_node | host.get_vars(), name, strict=strict)
+        self._set_composite_vars(compose, of_node | host.get_vars(), name, strict=strict)
         self._add_host_to_composed_groups(self.get_option("groups"), of_node | host.get_vars(), name, strict=strict)
         for entry in self.get_option("keyed_groups"):
             try:

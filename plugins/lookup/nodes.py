@@ -37,12 +37,12 @@ EXAMPLES = r"""
   ansible.builtin.debug:
     msg: "{{ query('selfheal.cluster.nodes', 'chat') | map(attribute='name') }}"
 
-- name: Show the addresses of the ready nodes of each topology
+- name: Show the addresses of the ready nodes of some topologies
   ansible.builtin.debug:
     msg: >-
       {{ query('selfheal.cluster.nodes', topology=item)
          | selectattr('state', 'eq', 'ready') | map(attribute='address') }}
-  loop: "{{ groups['topologies'] }}"
+  loop: [chat]
 
 - name: Show the node names that DNS lists
   ansible.builtin.debug:
@@ -76,7 +76,7 @@ from ansible.utils.display import Display
 
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ..module_utils._model.suggestions import unknown_options
-from ..module_utils._private_api import current_task, remove_kubernetes_key_files
+from ..module_utils._private_api import remove_kubernetes_key_files
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.source_options import (
     PluginError,
@@ -86,10 +86,12 @@ from ..plugin_utils._inventory.source_options import (
     resolve_secrets,
     validate_source,
 )
-from ..plugin_utils._topology.definition import TopologyDefinition
+from ..plugin_utils._topology.agreement import describe_disagreement
+from ..plugin_utils._topology.arguments import build_arguments
+from ..plugin_utils._topology.caller import Caller
+from ..plugin_utils._topology.definition import TopologyDefinition, connection_of
 from ..plugin_utils._topology.environment import environment_for_controller, refuse_other_cluster, using_environment
-from ..plugin_utils._topology.find import find_topology
-from ..plugin_utils._topology.in_process import connection_of
+from ..plugin_utils._topology.find import resolve
 
 
 class LookupModule(LookupBase):
@@ -113,9 +115,10 @@ class LookupModule(LookupBase):
         loader: Any = self._loader
         params = {key: value for key, value in params.items() if value is not None}
         environment: dict[str, str] = {}
-        if params.keys() <= DISCOVERY_SPEC.keys() and (found := find_topology(params, variables, templar, loader)):
+        if params.keys() <= DISCOVERY_SPEC.keys() - {"strategy"}:
+            found = resolve(Caller(None, variables, templar, loader), params.get("topology"))
             params = _options_of(found, params)
-            environment = _environment_of(found, params, variables, templar)
+            environment = _environment_of(found, params)
             variables, templar = found.variables, found.templar
         elif "hostvars" in variables and params.get("topology") in variables.get("groups", {}).get("topologies", ()):
             variables = variables["hostvars"][params["topology"]]
@@ -139,20 +142,20 @@ def _options_of(topology: TopologyDefinition, given: Mapping[str, Any]) -> dict[
     if not topology.is_local:
         raise AnsibleLookupError(
             f"topology {topology.name!r}: its source is read over a remote connection, but a lookup runs on the "
-            f"controller. Use the module selfheal.cluster.nodes_info with delegate_to: {topology.name}"
+            f"controller. Use the module selfheal.cluster.nodes_info"
         )
-    return topology.complete_arguments(given, DISCOVERY_SPEC)
+    options = build_arguments(topology, DISCOVERY_SPEC, given)
+    settings = [f"topology_{option}" for option in DISCOVERY_SPEC if option not in given]
+    if topology.is_in_other_play and (problem := describe_disagreement(topology, settings)):
+        raise AnsibleLookupError(problem)
+    return options
 
 
-def _environment_of(
-    topology: TopologyDefinition, options: Mapping[str, Any], variables: Mapping[str, Any], templar: Any
-) -> dict[str, str]:
+def _environment_of(topology: TopologyDefinition, options: Mapping[str, Any]) -> dict[str, str]:
     """Return the environment that a module's task would use in the same place."""
-    task = current_task()
-    if not task:
-        return {}
-    is_local = connection_of({"ansible_connection": task.connection, **variables}, templar) == "local"
-    is_on_controller = is_local or templar.template(task.delegate_to) in (topology.name, *C.LOCALHOST)
-    used, unused = environment_for_controller(task, variables, templar, is_on_controller)
+    caller = topology.caller
+    name, target = next(iter(caller.variables.get("ansible_delegated_vars", {}).items()), ("", caller.variables))
+    is_on_controller = name == topology.name or connection_of(target, caller.templar) == "local"
+    used, unused = environment_for_controller(caller, is_on_controller)
     refuse_other_cluster(topology.name, unused, options, topology.directory)
     return used

@@ -12,7 +12,7 @@ description:
   - The inventory plugin P(selfheal.cluster.nodes#inventory) replaces each template of such a topology with a call to
     this lookup, so that the inventory holds no variable of the group. The lookup may change in any release.
   - It reads the template from the cluster file of the current host.
-  - In a play for other hosts, the role P(selfheal.cluster.converge#role) reads its topology's variables with it.
+  - In a play for other hosts, the hooks of P(selfheal.cluster.converge#role) read their topology's variables with it.
 options:
   _terms:
     description: The name of the topology's option, and optionally a key within that option.
@@ -45,7 +45,8 @@ from ansible.plugins.lookup import LookupBase
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.source_options import PluginError, TopologyError
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, read_topology
-from ..plugin_utils._topology.find import find_topology_of_role
+from ..plugin_utils._topology.caller import Caller
+from ..plugin_utils._topology.find import resolve
 
 
 class LookupModule(LookupBase):
@@ -53,7 +54,7 @@ class LookupModule(LookupBase):
         loader: Any = self._loader
         templar: Any = self._templar
         if name := kwargs.get("variable"):
-            return [find_topology_of_role(variables, templar, loader).resolve(name)]
+            return [resolve(Caller(None, variables, templar, loader)).resolve(name)]
         topology, path = variables.get("inventory_hostname"), variables.get("topology_file")
         if not path:
             raise AnsibleLookupError("the current host is not a topology of a cluster file")

@@ -1,90 +1,59 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Wraps all uses of other packages' private APIs. Each function has a fallback for releases that lack the name."""
+"""Wraps all uses of other packages' private APIs. A missing name is a clear error, unless doing without is safe."""
 
 import sys
 import tempfile
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Generator, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
 
-def module_verbosity(module: Any) -> int:
-    """Return the number of ``-v`` options of the Ansible run, or 0 if ansible-core does not expose it."""
-    return int(getattr(module, "_verbosity", 0))
+class PrivateApiError(RuntimeError):
+    """This release of ansible-core lacks a private name that the collection reads."""
 
 
-def inventory_host(hostvars: Any, name: str) -> Any:
-    """Return Ansible's Host object for an inventory host, or None if ansible-core does not expose it."""
-    inventory = getattr(hostvars, "_inventory", None)
-    return inventory.get_host(name) if inventory else None
-
-
-def inventory_groups(hostvars: Any) -> dict[str, Any]:
-    """Return Ansible's Group objects by name, or none if ansible-core does not expose them."""
-    inventory = getattr(hostvars, "_inventory", None)
-    return inventory.groups if inventory else {}
-
-
-def intercept_host_patterns(manager_class: Any, select: Callable[..., list[Any]]) -> bool:
-    """Let a function choose the hosts for each list of patterns. Return False if this ansible-core does not allow it.
-
-    :param select: gets the inventory manager, the patterns, whether they are the ``--limit``, and Ansible's own
-        function from patterns to hosts.
-    """
-    evaluate: Any = getattr(manager_class, "_evaluate_patterns", None)
-
-    def intercept(manager: Any, patterns: list[str]) -> list[Any]:
-        is_limit = patterns is getattr(manager, "_subset", None)
-        return select(manager, patterns, is_limit, lambda others: evaluate(manager, others))
-
-    if evaluate and hasattr(manager_class(None, parse=False), "_subset"):
-        manager_class._evaluate_patterns = intercept
-    return getattr(manager_class, "_evaluate_patterns", None) is intercept
-
-
-@contextmanager
-def observe_variable_layers(observe: Callable[[Any], None]) -> Generator[None]:
-    """Call a function with each dictionary of variables that Ansible lays over others during the block.
-
-    Ansible reports no layer that it replaces, but with ``hash_behaviour = merge`` it passes each to one function.
-    """
-    settings: Any = sys.modules["ansible.constants"]
-    functions: Any = sys.modules["ansible.utils.vars"]
-    behaviour, merge = settings.DEFAULT_HASH_BEHAVIOUR, functions.merge_hash
-
-    def combine(lower: Any, upper: Any, *options: Any, **named: Any) -> Any:
-        if options or named:  # the merge of nested dictionaries
-            return merge(lower, upper, *options, **named)
-        observe(upper)
-        return merge(lower, upper) if behaviour == "merge" else {**lower, **upper}
-
-    settings.DEFAULT_HASH_BEHAVIOUR, functions.merge_hash = "merge", combine
+def _read(owner: Any, name: str) -> Any:
     try:
-        yield
-    finally:
-        settings.DEFAULT_HASH_BEHAVIOUR, functions.merge_hash = behaviour, merge
+        return getattr(owner, name)
+    except AttributeError:
+        raise PrivateApiError(
+            f"selfheal.cluster does not work with this release of ansible-core, whose {type(owner).__name__} has no "
+            f"attribute {name}. Upgrade the collection, or install the previous release of ansible-core"
+        ) from None
+
+
+def module_verbosity(module: Any) -> int:
+    """Return the number of ``-v`` options of the Ansible run."""
+    return int(_read(module, "_verbosity"))
+
+
+def managers_of(hostvars: Any) -> tuple[Any, Any]:
+    """Return the run's inventory manager and its variable manager."""
+    return _read(hostvars, "_inventory"), _read(hostvars, "_variable_manager")
+
+
+def variables_set_by_tasks(manager: Any, host: str) -> list[dict[str, Any]]:
+    """Return a host's variables from ``include_vars`` and from ``set_fact``, even those that ``-e`` overrides."""
+    return [_read(manager, name).get(host, {}) for name in ("_vars_cache", "_nonpersistent_fact_cache")]
 
 
 def task_and_parents(task: Any) -> Iterator[Any]:
-    """Yield a task, and then the blocks and includes around it, as far as ansible-core exposes them."""
+    """Yield a task, and then the blocks and includes around it."""
     while task:
         yield task
-        task = getattr(task, "_parent", None)
+        task = _read(task, "_parent")
 
 
 def unique_id(part: Any) -> str:
-    """Return what identifies a task or a play in all of Ansible's workers, or nothing if it is not exposed."""
-    return str(getattr(part, "_uuid", ""))
+    """Return what identifies a task or a play in all of Ansible's workers."""
+    return str(_read(part, "_uuid"))
 
 
-def current_task() -> Any:
-    """Return the task that this process runs, or None if there is none or ansible-core does not expose it."""
-    try:
-        return sys.modules["ansible._internal._task"].TaskContext.current().task
-    except AttributeError, LookupError, ReferenceError:
-        return None
+def shown_result(message: Any) -> dict[str, Any]:
+    """Return a task result that Ansible prints even without ``-v``, as it does for ``debug``."""
+    return {"msg": message, "_ansible_verbose_always": True}
 
 
 def changed_task_counts() -> dict[str, int] | None:
@@ -108,13 +77,12 @@ def hide_task_source(task: Any) -> None:
 def print_only_warnings(callback: Any, result: Any) -> bool:
     """Print only the warnings of a task's result, unless the task prints its own output, as ``debug`` does.
 
-    :returns: False if the caller must print the result normally, for example if the private API is missing.
+    :returns: False if the caller must print the result normally.
     """
-    with suppress(AttributeError):
-        if not callback._run_is_verbose(result):
-            callback._handle_warnings_and_exception(result)
-            return True
-    return False
+    if _read(callback, "_run_is_verbose")(result):
+        return False
+    _read(callback, "_handle_warnings_and_exception")(result)
+    return True
 
 
 @contextmanager

@@ -6,27 +6,22 @@
 
 DOCUMENTATION = r"""
 module: playbook_step
-short_description: Internal - a step of the collection's playbooks and roles
+short_description: Internal - a step of the collection's playbooks
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - For the collection's own playbooks and roles only. It may change in any release.
+  - For the collection's own playbooks only. It may change in any release.
 options:
   step:
     description:
       - V(converge) and V(read) run all topologies of the play concurrently.
       - V(record) reports the change of the current host, and sets C(converge_result).
-      - V(stats) adds the outcome of the current host to Ansible's custom statistics.
-      - V(removals) adds the members that a person may remove to those statistics, and fails if there are none.
+      - V(removals) adds the members that a person may remove to Ansible's custom statistics, and fails
+        if there are none.
       - V(table) and V(check) print C(converge_result) and C(converge_failure) of all topologies on the first host of
         the play, and fail each host whose topology failed.
-      - V(check_options) validates the hooks and task files of a topology.
-      - V(next) computes the next step of a topology with task files. O(data) has its options and the steps so far.
-      - V(begin_hooks) adds the address and the inventory host to each event in O(data). Until V(end_hooks), Ansible
-        reports at its exit that a hook did not finish.
     type: str
-    choices:
-      [converge, read, record, stats, removals, table, check, check_options, next, begin_hooks, end_hooks]
+    choices: [converge, read, record, removals, table, check]
     required: true
   together:
     description: For V(converge). With V(false), each topology runs as an ordinary task instead.
@@ -35,10 +30,9 @@ options:
   node:
     description: For V(read) and V(table). See O(selfheal.cluster.membership_info#module:node).
     type: str
-  data:
-    description: For V(next). The options of the topology and the log of its steps so far. For V(begin_hooks),
-      the events. For V(check_options), the task file with which the role continues in a play for other hosts.
-    type: raw
+  after_role:
+    description: For V(record). Add the outcome that the role has left to Ansible's custom statistics instead.
+    type: bool
   allow:
     description: For V(check). The verdicts to accept in addition to V(whole).
     type: list
@@ -95,16 +89,9 @@ topologies:
   returned: for V(converge) and V(read)
   type: dict
   sample: {chat: '{"changed": false, "verdict": "whole"}'}
-events:
-  description: The events, each with C(address) and C(host).
-  returned: for V(begin_hooks)
-  type: list
-  elements: dict
-  sample: [{event: joined, node: kv4, address: 10.0.0.4, host: node4}]
 pending:
-  description: The task file of the role P(selfheal.cluster.converge#role) that each host still has to run, keyed by
-    host.
+  description: What the role P(selfheal.cluster.converge#role) has left to do for each host, C(run) or C(hooks).
   returned: for V(converge) and V(read)
   type: dict
-  sample: {chat: hooks/run}
+  sample: {chat: hooks}
 """

@@ -23,14 +23,13 @@ options:
     description:
       - The module results, keyed by topology name. An empty result, or the result of a failed task, is shown as a
         failure.
+      - The default is each result that the role P(selfheal.cluster.converge#role) has left on the play's hosts.
     type: dict
-    required: true
   failures:
     description:
       - The error messages of failed runs, keyed by topology name. Use it if a result does not contain its own error
-        message.
+        message. The default is C(converge_failure) of the play's hosts.
     type: dict
-    default: {}
   page:
     description:
       - The file for the page. O(page) or O(metrics) is required.

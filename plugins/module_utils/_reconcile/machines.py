@@ -26,16 +26,20 @@ class Placement(NamedTuple):
 
 
 async def find_machines(
-    members: Mapping[str, Identity], machines: Mapping[str, Sequence[str]], by_first_label: bool = True
+    members: Mapping[str, Identity],
+    machines: Mapping[str, Sequence[str]],
+    by_first_label: bool = True,
+    resolves_machines: bool = True,
 ) -> Placement:
     """Match the members to inventory hosts, and find out which members share a machine.
 
     :param machines: for each inventory host, the address to which Ansible connects, and then its other names.
     :param by_first_label: whether a short host name matches the full names that begin with it.
+    :param resolves_machines: whether to look up every inventory host if a member matches none by name.
     """
     identities = {host: Identity(names[0], (host, *names)) for host, names in machines.items()}
     hosts = {host for one in members.values() if one.has_address for host in one.hosts}
-    if not all(match_machines(members, identities).values()):
+    if resolves_machines and not all(match_machines(members, identities).values()):
         hosts.update(one.address for one in identities.values())
     resolved = await resolve_hosts(hosts, _LOOKUP_TIMEOUT)
     matches = match_machines(members, identities, resolved, by_first_label)

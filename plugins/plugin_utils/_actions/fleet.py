@@ -15,82 +15,47 @@ from dataclasses import replace
 from typing import Any
 
 from ansible import constants as C
-from ansible.errors import AnsibleError, AnsibleValueOmittedError
-from ansible.template import Templar
-from ansible.utils.display import Display
+from ansible import context
+from ansible.errors import AnsibleError
 
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._module import Command, CommandRequest
-from ...module_utils._private_api import inventory_host
 from .._hooks.hook import Hook
-from .._hooks.loops import prepare_hooks_of_loop
 from .._hooks.role_options import RoleOptions
 from .._hooks.trial import check_task_file, check_vault_password, send_test_event
-from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
 from .._monitor.health_files import HealthFiles
 from .._report.topology_result import parse_result
 from .._report.trial import TRIAL_VARIABLE
-from .._runner.event_tail import follow_event_files, with_absolute_events_file
+from .._runner.event_tail import follow_event_files
 from .._runner.loop_supervisor import report_failure
-from .._runner.runner import print_debug_log, run_topologies
-from .._topology.arguments import (
-    MistypedValueError,
-    arguments_from_host_variables,
-    build_validated_request,
-    short_secret_warnings,
-)
+from .._runner.runner import print_debug_log
+from .._topology.arguments import UnsafeMessageError, build_validated_request
+from .._topology.caller import Caller
 from .._topology.definition import TopologyDefinition
-from .._topology.in_process import can_share_process
-from .._topology.layers import recording_layers
+from .._topology.find import resolve
+from .._topology.place import Place, Target, choose_place, find_home, is_plain
 from .._topology.run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
+from .jobs import prepare_job, run_in_process
 
+type _Hosts = list[tuple[TopologyDefinition, RoleOptions]]
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
-
-
-def _build_request(
-    host: TopologyDefinition, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str
-) -> CommandRequest:
-    """Build the module's request from the host's variables and any extra arguments.
-
-    :param directory: where relative paths start if the topology is not from a cluster file.
-    :raises TopologyError: a variable is misspelt or invalid.
-    :raises ValueError: a template failed.
-    """
-    if problem := host.find_problem():
-        raise TopologyError(problem)
-
-    def resolve(variable: str) -> Any:
-        try:
-            return host.resolve(variable)
-        except AnsibleValueOmittedError:
-            raise
-        except AnsibleError as error:
-            raise ValueError(f"{variable.removeprefix('topology_')}: {error}") from error
-
-    arguments = {**arguments_from_host_variables(host.name, host.variables, command.spec, resolve), **added}
-    arguments = host.drop_unused_shared_keys(arguments, {})
-    directory = host.resolve("topology_directory") or directory
-    arguments = with_absolute_events_file(with_controller_paths(arguments, directory), directory)
-    request = build_validated_request(arguments, command.spec, check_mode)
-    for warning in short_secret_warnings(command.spec, arguments):
-        Display().warning(warning)
-    return request
+_IN_PROCESS = Place(is_in_process=True, is_local=True)
+RUN, HOOKS = "run", "hooks"
+"""What the role has left to do for a topology."""
 
 
 class PlayRunner:
     """Runs the topologies of a play concurrently in one process, and collects their results.
 
-    After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` maps each host that still needs
-    Ansible tasks (for its whole run, or only for hooks) to the task file that the role must include.
+    After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` says for each host that
+    still needs Ansible tasks whether they are for its whole run, or only for its hooks.
 
-    :param task: the task that runs once for the whole play. ``task_vars`` and ``templar`` belong to it.
+    :param caller: the task that runs once for the whole play.
     """
 
-    def __init__(self, task: Any, task_vars: Mapping[str, Any], templar: Templar, command: Command) -> None:
-        self._task = task
-        self._task_vars = task_vars
-        self._templar = templar
+    def __init__(self, caller: Caller, command: Command) -> None:
+        self._caller, self._task = caller, caller.task
         self._command = command
         self._converges = "duration" in command.spec
         self._has_loops = False
@@ -99,7 +64,7 @@ class PlayRunner:
         self.results: dict[str, dict[str, Any]] = {}
         self.pending: dict[str, str] = {}
 
-    def run(self, directory: str, together: bool, node: str | None) -> None:
+    def run(self, together: bool, node: str | None) -> None:
         """Run all eligible topologies concurrently in one controller process.
 
         :param together: if False, no topology runs here, and each is left to an ordinary Ansible task.
@@ -107,81 +72,73 @@ class PlayRunner:
         """
         hosts = self._select_hosts_for_shared_process(together)
         if self._converges and len(hosts) > 1 and not self.pending:
-            hosts = self._assign_names_to_remove(hosts, directory)
+            hosts = self._assign_names_to_remove(hosts)
         health = HealthFiles.from_environment() if self._has_loops and not self._task.check_mode else None
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
             path = os.path.join(scratch, "events")
             added = {} if self._converges else {"node": node}
             with health.starting_up() if health and hosts else nullcontext():
-                requests = self._build_requests([host for host, _options in hosts], added, directory, path)
+                requests = self._build_requests([host for host, _options in hosts], added, path)
             if health:
                 for name, result in self.results.items():
                     health.mark_loop_failed(name, self._public_causes.get(name) or parse_result(name, result).failure)
             if requests:
-                self._run_requests(hosts, requests, directory, path)
+                self._run_requests(hosts, requests, path)
         for host, options in hosts:
             result = self.results[host.name]
             print_debug_log(result)
             if self._converges and options.has_hook_for_events(result):
-                self.pending[host.name] = "hooks/run"
+                self.pending[host.name] = HOOKS
             if TRIAL_VARIABLE in host.variables and host.name in requests:
                 self._check_vault_password(host, requests[host.name])
         self._send_test_events()
 
-    def _run_requests(
-        self,
-        hosts: list[tuple[TopologyDefinition, RoleOptions]],
-        requests: Mapping[str, CommandRequest],
-        directory: str,
-        events_file: str,
-    ) -> None:
-        dispatchers = {}
+    def _run_requests(self, hosts: _Hosts, requests: Mapping[str, CommandRequest], events_file: str) -> None:
         if self._has_loops:
             with follow_event_files([events_file]):
                 for name, result in self.results.items():  # the final table may be hours away
                     report_failure(events_file, name, parse_result(name, result).failure, is_final=True)
-            for host in (host for host, options in hosts if options.has_hooks):
-                if dispatcher := prepare_hooks_of_loop(self._task, host, events_file):
-                    dispatchers[host.name], dispatcher.has_failed_early = dispatcher, host.name not in requests
-        files = [events_file, *(one.params["events_file"] for one in requests.values() if self._converges)]
-        events = follow_event_files(files)
-        self.results.update(run_topologies(self._command, requests, directory, events, True, dispatchers))
-        for name in dispatchers:
-            self.results[name]["on_event_ran"] = True
+        loops = {host.name: host for host, options in hosts if self._has_loops and options.has_hooks}
+        results = run_in_process(self._caller, self._command, requests, events_file, loops, restart_loops=True)
+        self.results |= {name: {**self.results.get(name, {}), **one} for name, one in results.items()}
 
     def _build_requests(
-        self, hosts: list[TopologyDefinition], added: Mapping[str, Any], directory: str, events_file: str
+        self, hosts: list[TopologyDefinition], added: Mapping[str, Any], events_file: str
     ) -> dict[str, CommandRequest]:
         """Return the request of each host, and mark the hosts with invalid variables as failed."""
         requests = {}
         for host in hosts:
             try:
-                request = _build_request(host, self._command, added, self._task.check_mode, directory)
+                request = self._build_request(host, added, self._task.check_mode)
                 if self._converges and not request.params["events_file"]:
                     request = request._replace(params={**request.params, "events_file": events_file})
                 requests[host.name] = request
             except _INVALID_VARIABLE_ERRORS as error:
-                self._mark_host_failed(host, error)
+                self._mark_host_failed(host.name, error)
         return requests
+
+    def _build_request(self, host: TopologyDefinition, added: Mapping[str, Any], check_mode: bool) -> CommandRequest:
+        if problem := host.find_problem():
+            raise TopologyError(problem)
+        job = prepare_job(host.caller, host, self._command.spec, added, _IN_PROCESS)
+        return build_validated_request(job.arguments, self._command.spec, check_mode)
 
     def _send_test_events(self) -> None:
         for host, hook in self._hooks_to_test:
             try:
-                send_test_event(self._task, host.variables, hook, self.results.get(host.name, {}))
+                send_test_event(host, hook, self.results.get(host.name, {}))
             except ValueError as error:
                 self.pending.pop(host.name, None)
-                self._mark_host_failed(host, error)
+                self._mark_host_failed(host.name, error)
 
     def _check_vault_password(self, host: TopologyDefinition, request: CommandRequest) -> None:
         encrypted, loader = host.resolve(TRIAL_VARIABLE)["encrypted"], self._task.get_loader()
         try:
             check_vault_password(self.results[host.name], request.params, encrypted, loader)
         except ValueError as error:
-            self._mark_host_failed(host, error)
+            self._mark_host_failed(host.name, error)
 
-    def _assign_names_to_remove(
-        self, hosts: list[tuple[TopologyDefinition, RoleOptions]], directory: str
-    ) -> list[tuple[TopologyDefinition, RoleOptions]]:
+    def _assign_names_to_remove(self, hosts: _Hosts) -> _Hosts:
         """If ``converge_remove`` is one list for several topologies, find the topology of each name by a check run."""
 
         def with_names(host: TopologyDefinition, names: Mapping[str, list[str]]) -> TopologyDefinition:
@@ -193,24 +150,25 @@ class PlayRunner:
                 return hosts
             names = parse_names(given[0])
             requests = {
-                host.name: _build_request(with_names(host, {host.name: names}), self._command, {}, True, directory)
+                host.name: self._build_request(with_names(host, {host.name: names}), {}, True)
                 for host, _options in hosts
             }
-            by_host = assign_names(names, run_topologies(self._command, requests, directory, nullcontext()))
+            by_host = assign_names(names, run_in_process(self._caller, self._command, requests, None))
         except _INVALID_VARIABLE_ERRORS as error:
             for host, _options in hosts:
-                self._mark_host_failed(host, error)
+                self._mark_host_failed(host.name, error)
             return []
         return [(with_names(host, by_host), options) for host, options in hosts]
 
-    def _select_hosts_for_shared_process(self, together: bool) -> list[tuple[TopologyDefinition, RoleOptions]]:
+    def _select_hosts_for_shared_process(self, together: bool) -> _Hosts:
         """Return the hosts whose topologies can run in one shared process. Mark the others as failed or pending."""
-        for_runner: list[tuple[TopologyDefinition, RoleOptions]] = []
-        for_role: list[tuple[TopologyDefinition, RoleOptions]] = []
-        for host in self._topology_hosts():
+        for_runner: _Hosts = []
+        for_role: _Hosts = []
+        for caller in self._list_callers():
             try:
                 # Ansible checks the ``when`` of an import_playbook only for the first host of a run_once task.
-                if all(map(host.templar.evaluate_conditional, self._task.when)):
+                if all(map(caller.templar.evaluate_conditional, self._task.when)):
+                    host = resolve(caller)
                     options = RoleOptions(host.variables, host.resolve)
                     is_trial = TRIAL_VARIABLE in host.variables
                     is_checked = self._converges or is_trial or "topology_facts" in host.variables
@@ -221,10 +179,9 @@ class PlayRunner:
                     if is_trial and host.resolve(TRIAL_VARIABLE).get("test_event") and (hook := options.event_hook()):
                         self._hooks_to_test.append((host, hook))
                     suits = together and not (options.has_task_files or (self._converges and options.waits))
-                    suits = suits and can_share_process(host.name, host.variables, host.templar, self._task)
-                    (for_runner if suits else for_role).append((host, options))
+                    (for_runner if suits and self._can_share_process(host) else for_role).append((host, options))
             except _INVALID_VARIABLE_ERRORS as error:
-                self._mark_host_failed(host, error)
+                self._mark_host_failed(caller.host, error)
         self._has_loops = self._converges and any(options.loops for _host, options in (*for_runner, *for_role))
         if for_role and self._has_loops:
             # The role's tasks would not start until the runner's loops are over.
@@ -232,33 +189,33 @@ class PlayRunner:
         for host, options in for_role:
             if self._converges and (problem := options.describe_invalid_options(needs_fork=True)):
                 self.results[host.name] = {"failed": True, "msg": problem}
-            elif options.has_task_files:
-                self.pending[host.name] = "main" if self._converges else "read"
             else:
-                self.pending[host.name] = f"for_playbooks/{'converge_with_hooks' if self._converges else 'inspect'}"
+                self.pending[host.name] = RUN
         return for_runner
 
-    def _topology_hosts(self) -> Iterator[TopologyDefinition]:
-        hostvars, play = self._task_vars["hostvars"], self._task.get_play()
-        play_variables = {name: value for name, value in self._task_vars.items() if name.startswith("ansible_play_")}
-        # hostvars lacks the ``vars`` of an import_playbook.
-        has_play_vars = any(not name.startswith("__playbook") for name in play.get_vars())
-        for name in self._task_vars["ansible_play_hosts"]:
-            with recording_layers(self._task) as layers:
-                if not has_play_vars:
-                    own = hostvars.raw_get(name)
-                elif host := inventory_host(hostvars, name):
-                    own = self._task.get_variable_manager().get_vars(play=play, host=host, include_hostvars=False)
-                else:
-                    self.pending[name] = "main" if self._converges else "read"
-                    continue
-            variables = {**play_variables, **own, "hostvars": hostvars}
-            templar = self._templar.copy_with_new_env(available_variables=variables)
-            yield TopologyDefinition(name, variables, templar, self._task.get_loader(), layers)
+    def _can_share_process(self, host: TopologyDefinition) -> bool:
+        has_keyword = bool(context.CLIARGS.get("become")) and not C.config.get_config_value("DEFAULT_BECOME")
+        is_local = host.is_local
+        target = Target(host.name, is_local, True, is_local and is_plain(self._task, host.variables, host.templar))
+        return choose_place(target, find_home(host, target, has_keyword)).is_in_process
 
-    def _mark_host_failed(self, host: TopologyDefinition, error: Exception) -> None:
-        message = str(error) if isinstance(error, TopologyError) else add_topology_prefix(host.name, str(error))
-        self.results[host.name] = {"failed": True, "msg": message}
+    def _list_callers(self) -> Iterator[Caller]:
+        """Yield the task as each host of the play would run it."""
+        caller, play = self._caller, self._task.get_play()
+        shared = {
+            name: one for name, one in caller.variables.items() if name.startswith(("ansible_play_", "__playbook"))
+        }
+        # Only the ``vars`` of an import_playbook are worth the cost of the play's variables.
+        has_vars = any(not name.startswith("__playbook") for name in play.get_vars())
+        for name in caller.variables["ansible_play_hosts"]:
+            host = caller.inventory.get_host(name)
+            variables = {**shared, **caller.variable_manager.get_vars(play=play if has_vars else None, host=host)}
+            templar = caller.templar.copy_with_new_env(available_variables=variables)
+            yield replace(caller, variables=variables, templar=templar)
+
+    def _mark_host_failed(self, host: str, error: Exception) -> None:
+        message = str(error) if isinstance(error, TopologyError) else add_topology_prefix(host, str(error))
+        self.results[host] = {"failed": True, "msg": message}
         # Ansible's own errors may quote a secret, and more users can read Events than the log.
-        if not isinstance(error, TopologyError) or isinstance(error, MistypedValueError):
-            self._public_causes[host.name] = "one of its variables is invalid. The pod's log has the cause"
+        if not isinstance(error, TopologyError) or isinstance(error, UnsafeMessageError):
+            self._public_causes[host] = "one of its variables is invalid. The pod's log has the cause"

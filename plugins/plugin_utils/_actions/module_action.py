@@ -1,18 +1,19 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The action plugin of the modules that work on one topology.
+"""The shared action plugin of the modules that work on one topology.
 
 If the module would run on the controller with the same user, Python and environment, the plugin runs the module's code
 directly. This saves about a second of packing and starting the module. Otherwise Ansible runs the ordinary module.
 """
 
-import os
+import fcntl
 import tempfile
-from collections.abc import Callable, Mapping
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Generator, Mapping
+from contextlib import contextmanager, nullcontext
 from functools import partial
-from typing import Any
+from pathlib import Path
+from typing import Any, cast
 
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
@@ -22,39 +23,36 @@ from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER
 from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._drivers import registry as drivers
-from ...module_utils._io.awx_job import export_awx_launch
+from ...module_utils._io.awx_job import export_awx_launch, require_lasting_state
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
-from ...module_utils._private_api import inventory_host
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
-from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
 from .._inventory.vars_from import list_kept_topologies
-from .._runner.event_tail import follow_event_files, with_absolute_events_file
+from .._runner.event_tail import follow_event_files
 from .._runner.interruption import is_interrupted, stop_module_on_interrupt
-from .._runner.runner import print_debug_log, run_topologies
-from .._topology.arguments import build_validated_request, short_secret_warnings
+from .._runner.runner import print_debug_log
+from .._topology.agreement import describe_disagreement
+from .._topology.arguments import build_validated_request
 from .._topology.batch import run_once_for_batch
+from .._topology.caller import ROLE, Caller, Kind
 from .._topology.definition import TopologyDefinition
-from .._topology.environment import (
-    environment_for_controller,
-    keeping_state_directory,
-    refuse_other_cluster,
-    using_environment,
-)
-from .._topology.find import NAMED_IN_ROLE, OWN_TASK, ROLE, find_topology
-from .._topology.in_process import becomes_on_controller, can_run_in_process
+from .._topology.environment import using_environment
+from .._topology.find import resolve
+from .._topology.layers import SETTINGS
 from .._topology.module_defaults import with_module_defaults
-from .named_task import NamedTask
+from .._topology.place import Place, Target, choose_place, find_home, is_plain
+from .jobs import Job, prepare_job, run_in_process
+from .same_state import describe_other_state, with_state_of_namesake
 lazy from .._hooks.located_events import HOOKS  # most tasks change nothing
 lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 lazy from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
 lazy from .._monitor.task_reporter import TaskReporter
+lazy from .waiting import run_until_connected  # most tasks do not wait
 
-type FollowEvents = Callable[[], AbstractContextManager[Any]]
+type Result = dict[str, Any]
 _COMMAND_NOT_FOUND = 127
-"""Returns a context manager that prints the events of one run."""
 
 
 class ModuleAction(ActionBase):
@@ -63,13 +61,13 @@ class ModuleAction(ActionBase):
     _supports_async = True
     module: str
     command: Command
+    kind = Kind.TASK
     is_interruptible = True
     needs_driver = True
+    is_read_only = False
     is_shared_by_batch = True
     """Whether one run serves all hosts of the play that give the same arguments."""
-    _topology: TopologyDefinition | None = None
     _reporter: TaskReporter | None = None
-    _named: NamedTask | None = None
 
     def __init_subclass__(cls) -> None:
         """Import the cluster files' drivers as Ansible loads the plugin, or each task's fork would compile its own."""
@@ -77,193 +75,188 @@ class ModuleAction(ActionBase):
             if isinstance(driver := options.get("driver", DEFAULT_DRIVER), str) and driver in drivers.NAMES:
                 drivers.import_driver(driver)
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         super().run(tmp, task_vars)
         export_awx_launch(task_vars or {})
-        self._reporter = self._create_loop_reporter(task_vars or {})
-        result: dict[str, Any] = {"failed": True}
-        try:
-            result = self._run_topology(task_vars or {})
-        finally:
-            if self._reporter and result.get("failed"):
-                self._reporter.record_failed_task()
-        return result
+        return self._run_task(Caller.of(self._task, task_vars or {}, self._templar, self.kind))
 
-    def _create_loop_reporter(self, variables: Mapping[str, Any]) -> TaskReporter | None:
-        """Return a reporter if this task is a loop in a pod that has probes. An async loop outlives its task."""
-        if "duration" not in self.command.spec or self._task.check_mode or self._task.async_val:
-            return None
-        if not (files := HealthFiles.from_environment()):
-            return None
-        arguments = self._task.args
-        duration = arguments.get("duration") or self._templar.template(variables.get("topology_duration"))
-        name = arguments.get("topology") or self._templar.template(variables.get("topology_name"))
-        seconds = total_loop_duration_seconds(duration) if duration else 0.0
-        return TaskReporter(files, str(name or variables["inventory_hostname"]), seconds) if seconds else None
-
-    def _run_topology(self, variables: dict[str, Any]) -> dict[str, Any]:
-        self._drop_become_meant_for_servers(variables)
-        self._task.args = with_module_defaults(self._task, self._templar, self.module, self.command.spec)
+    def _run_task(self, caller: Caller) -> Result:
+        given = with_module_defaults(self._task.args, self._task, self._templar, self.module, self.command.spec)
         try:
-            arguments = self._prepare_arguments(variables)
+            topology = None if "strategy" in given else resolve(caller, given.get("topology"))
+            with self._reporting_failure(caller, topology, given):
+                job = self._prepare(caller, topology, given)
         except TopologyError as error:
-            return {
-                "failed": True,
-                "msg": describe_argument_errors(self.command.spec, self._task.args, ()) or str(error),
-            }
-        run = partial(self._run_and_report, arguments, variables)
-        if not (self._named and self._named.is_in_other_play and self.is_shared_by_batch):
-            return run()
-        return run_once_for_batch(self._task, variables, self._templar, [arguments, self._task.environment], run)
+            return {"failed": True, "msg": describe_argument_errors(self.command.spec, given, ()) or str(error)}
+        if not (topology and topology.is_in_other_play and self.is_shared_by_batch):
+            return self._run_job(job)
+        work = [job.arguments, job.environment]
+        return run_once_for_batch(self._task, caller.variables, self._templar, work, partial(self._run_job, job))
 
-    def _prepare_arguments(self, variables: dict[str, Any]) -> dict[str, Any]:
-        """Find the topology, decide where and how the task runs, and return the module's arguments.
+    def _prepare(self, caller: Caller, topology: TopologyDefinition | None, given: Mapping[str, Any]) -> Job:
+        """Check the task against its topology, and return its job.
 
-        :raises TopologyError: the topology is missing or invalid, or the task cannot run as the topology's runs do.
+        :raises TopologyError: the topology is invalid, or the task cannot run as the topology's runs do.
         """
-        topology = self._topology = find_topology(self._task.args, variables, self._templar, self._loader)
-        named = self._named = (
-            NamedTask(self._task, variables, topology) if topology and topology.is_of_inventory else None
-        )
-        if topology and (problem := self._find_problem(topology)):
+        spec, target = self.command.spec, self._find_target(caller)
+        place = self._choose_place(topology, target)
+        if topology and (problem := self._find_problem(topology, given, place)):
             if self._reporter:  # not so for the error of a template, which may quote a secret
                 self._reporter.record_invalid_option(problem)
             raise TopologyError(problem)
-        arguments = self._complete_arguments(variables)
-        directory = topology.directory if topology else self._loader.get_basedir()
-        if named and named.is_in_other_play:
-            self._drop_settings_of_servers(named, arguments)
-            if named.topology.is_local and not named.topology_becomes and isinstance(arguments.get("memory"), str):
-                arguments["memory"] = os.path.expanduser(arguments["memory"])  # before HOME changes
-        if self._connection.transport == "local" or (named and named.is_elsewhere):
-            of_events = self._loader.get_basedir() if named and "events_file" in self._task.args else directory
-            arguments = with_absolute_events_file(with_controller_paths(arguments, directory), of_events)
-        return arguments
+        job = prepare_job(caller, topology, spec, self._complete_options(caller, topology, given), place)
+        if topology and topology.is_in_other_play:
+            settings = SETTINGS if caller.kind is Kind.ROLE else [f"topology_{option}" for option in spec]
+            if problem := describe_disagreement(topology, settings):
+                raise TopologyError(problem)
+        is_named = topology and topology.host
+        if is_named and not (caller.is_in_our_playbook or caller.kind is Kind.ROLLING):
+            require_lasting_state()
+        return job if is_named or self.is_read_only else with_state_of_namesake(job, target)
 
-    def _find_problem(self, topology: TopologyDefinition) -> str | None:
-        if named := self._named:
-            problem = named.describe_other_state() if "memory" in self.command.spec else None
-            if problem := problem or named.describe_obstacle(self.needs_driver, self._connection.transport == "local"):
-                return add_topology_prefix(topology.name, problem)
-        # Outside the role, a machine's other variables may resemble ours.
-        return topology.find_problem() if named or OWN_TASK in topology.variables else None
+    def _find_target(self, caller: Caller) -> Target:
+        task, connection = self._task, self._connection
+        variables = (
+            caller.variables["ansible_delegated_vars"][task.delegate_to] if task.delegate_to else caller.variables
+        )
+        is_local = connection.transport == "local"
+        return Target(
+            host=str(task.delegate_to or caller.host),
+            is_local=is_local,
+            becomes=bool(connection.become),
+            is_plain=is_local and is_plain(task, variables, self._templar),
+            is_delegated=bool(task.delegate_to),
+            is_async=bool(task.async_val),
+            has_extra_connection="ansible_connection" in caller.variable_manager.extra_vars,
+        )
 
-    def _complete_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        given = self._given_arguments(variables)
-        if not self._topology:
-            return given
-        return self._topology.complete_arguments(given, self.command.spec, are_defaults=OWN_TASK in variables)
+    def _choose_place(self, topology: TopologyDefinition | None, target: Target) -> Place:
+        home = find_home(topology, target, bool(self._task.become)) if topology and topology.host else None
+        return choose_place(target, home)
 
-    def _given_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        return dict(self._task.args)
+    def _find_problem(self, topology: TopologyDefinition, given: Mapping[str, Any], place: Place) -> str | None:
+        if not topology.host:  # outside the role, a machine's other variables may resemble ours
+            return topology.find_problem() if self.kind is Kind.ROLE else None
+        problem = describe_other_state(topology, given) if "memory" in self.command.spec else None
+        if not problem and self.needs_driver and "topology_list_nodes_tasks" in topology.variables:
+            problem = f"this module needs a driver, and does not work with list_nodes_tasks. Use the role {ROLE}"
+        problem = problem or place.refusal
+        return add_topology_prefix(topology.name, problem) if problem else topology.find_problem()
 
-    def _drop_settings_of_servers(self, named: NamedTask, arguments: Mapping[str, Any]) -> None:
-        """Keep the ``become`` and the ``environment`` of the servers' play away from the topology."""
-        if self._connection.become and not named.topology_becomes:
-            self._connection.become = None  # another user has another state
-        if in_role := named.variables.get(NAMED_IN_ROLE):
-            is_on_controller = in_role["is_on_controller"]
-        else:
-            is_on_controller = self._connection.transport == "local" or self._task.delegate_to == named.topology.name
-        used, unused = environment_for_controller(self._task, named.variables, self._templar, is_on_controller)
-        refuse_other_cluster(named.topology.name, unused, arguments, named.topology.directory)
-        used = keeping_state_directory(used, named.topology.is_local)
-        self._task.environment = [used] if used else []
+    def _complete_options(
+        self, caller: Caller, topology: TopologyDefinition | None, given: Mapping[str, Any]
+    ) -> Mapping[str, Any]:
+        """Return the task's options, with those that a subclass takes from the play."""
+        return given
 
-    def _drop_become_meant_for_servers(self, variables: Mapping[str, Any]) -> None:
-        host = str(self._task.delegate_to or variables.get("inventory_hostname"))
-        is_topology = host in variables.get("groups", {}).get("topologies", ())
-        if not (is_topology and self._connection.become and self._connection.transport == "local"):
-            return
-        if self._task.delegate_to:
-            variables = {**variables["ansible_delegated_vars"][host], "hostvars": variables["hostvars"]}
-        found = inventory_host(variables["hostvars"], host)
-        if not becomes_on_controller(found, variables, self._templar, self._task, bool(self._task.become)):
-            self._connection.become = None
+    @contextmanager
+    def _reporting_failure(
+        self, caller: Caller, topology: TopologyDefinition | None, given: Mapping[str, Any]
+    ) -> Generator[None]:
+        """Create the reporter if this task is a loop in a pod that has probes, and report an error of the block."""
+        is_watched = "duration" in self.command.spec and not (self._task.check_mode or self._task.async_val)
+        if is_watched and (files := HealthFiles.from_environment()):
+            duration = given.get("duration") or (topology and topology.resolve("topology_duration"))
+            name = topology.state_name if topology else given.get("topology") or caller.host
+            seconds = total_loop_duration_seconds(duration) if duration else 0.0
+            self._reporter = TaskReporter(files, str(name), seconds) if seconds else None
+        try:
+            yield
+        except Exception:
+            if self._reporter:
+                self._reporter.record_failed_task()
+            raise
 
-    def _run_and_report(self, arguments: dict[str, Any], variables: dict[str, Any]) -> dict[str, Any]:
-        for warning in short_secret_warnings(self.command.spec, arguments):
-            Display().warning(warning)
+    def _run_job(self, job: Job) -> Result:
         if self.is_interruptible and is_interrupted():
-            topology = arguments.get("topology") or "default"
+            topology = job.arguments.get("topology") or "default"
             return {"failed": True, "msg": f"topology {topology!r}: interrupted before the run started"}
-        with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
-            events: FollowEvents = nullcontext
-            log_file = f"{directory}/events"
-            if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
-                path = arguments["events_file"] = arguments.get("events_file") or log_file
-                observe = self._reporter.record_event if self._reporter else None
-                events = partial(follow_event_files, [path, log_file], observe)
-            result = self._run_module(arguments, variables, events, log_file)
-        if result.get("failed_on") and "__playbook_step" not in variables:  # the playbooks' table has the findings
+        heals, result = "duration" in self.command.spec, dict[str, Any](failed=True)
+        try:
+            with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
+                is_visible = job.place.is_local and not (job.place.becomes or self._task.async_val or self._task.no_log)
+                log_file = f"{directory}/events" if heals and is_visible else None
+                events_file = job.arguments.get("events_file") or log_file
+                arguments = {**job.arguments, "events_file": events_file} if events_file else job.arguments
+                call = partial(self._call, job, log_file)
+                if heals and arguments.get("wait_timeout") is not None:
+                    result = run_until_connected(call, arguments, self._task, job.caller.variables, self._templar)
+                else:
+                    result = call(arguments)
+        finally:
+            if self._reporter and result.get("failed"):
+                self._reporter.record_failed_task()
+        if result.get("failed_on") and not job.caller.is_in_our_playbook:  # the playbooks' table has the findings
             result["msg"] = ". ".join([result["msg"], *map(_describe_finding, result.get("findings", ())[:1])])
-        if self._named and "duration" in self.command.spec and result.get("changed") and OWN_TASK not in variables:
-            _warn_of_skipped_hooks(self._named.topology)
+        if heals and result.get("changed") and job.topology and job.topology.host and self.kind is not Kind.ROLE:
+            _warn_of_skipped_hooks(job.topology)
         if not self._task.no_log:
             print_debug_log(result)
         return result
 
-    def _run_module(
-        self, arguments: dict[str, Any], variables: dict[str, Any], events: FollowEvents, log_file: str
-    ) -> dict[str, Any]:
-        heals_once = "duration" in self.command.spec and not total_loop_duration_seconds(arguments.get("duration"))
-        if not (heals_once and self._named and self._named.is_in_other_play):
-            return self._call_module(arguments, variables, events, log_file)
-        with self._named.waiting_for_other_hosts():
-            return self._call_module(arguments, variables, events, log_file)
+    def _call(self, job: Job, log_file: str | None, arguments: dict[str, Any]) -> Result:
+        """Run the module once, in the job's place."""
+        caller, topology = job.caller, job.topology
+        is_loop = total_loop_duration_seconds(arguments.get("duration") or 0)
+        loops = {"": topology} if topology and is_loop and self.kind is Kind.ROLE else {}
+        observe = self._reporter.record_event if self._reporter else None
+        takes_turns = topology and topology.is_in_other_play and "duration" in self.command.spec and not is_loop
+        with _waiting_for_other_hosts(topology.name) if topology and takes_turns else nullcontext():
+            if job.place.is_in_process:
+                try:
+                    request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
+                except (TypeError, ValueError, TopologyError) as error:
+                    if not job.place.is_on_target:  # otherwise the module reports it in Ansible's usual words
+                        return {"failed": True, "msg": str(error)}
+                else:
+                    with using_environment(job.environment or {}):
+                        result = run_in_process(caller, self.command, {"": request}, log_file, loops, observe)[""]
+                    if self._is_reported(caller) and "warnings" in result:
+                        name = request.mask_secrets(request.topology)
+                        result["warnings"] = warnings_beside_report(name, result, result["warnings"])
+                    return result
+            for one in loops.values():
+                prepare_hooks_of_loop(one, "", is_in_process=False)
+            with follow_event_files([arguments["events_file"]], observe) if log_file else nullcontext():
+                return self._execute_as_module(job, arguments)
 
-    def _call_module(
-        self, arguments: dict[str, Any], variables: dict[str, Any], events: FollowEvents, log_file: str
-    ) -> dict[str, Any]:
-        is_elsewhere = bool(self._named and self._named.is_elsewhere)
-        is_reported = "__playbook_step" in variables and OWN_TASK in variables
-        target = self._task.delegate_to
-        target_variables = variables["ansible_delegated_vars"][target] if target else variables
-        is_in_process = is_elsewhere or can_run_in_process(
-            self._task, target_variables, self._templar, self._runs_on_controller
-        )
-        hook = None
-        if self._topology and OWN_TASK in variables and total_loop_duration_seconds(arguments.get("duration") or 0):
-            hook = prepare_hooks_of_loop(self._task, self._topology, log_file, is_in_process)
-        if is_in_process:
-            try:
-                request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
-            except (TypeError, ValueError, TopologyError) as error:
-                if is_elsewhere:  # otherwise the module reports invalid arguments in Ansible's usual words
-                    return {"failed": True, "msg": str(error)}
-            else:
-                directory, hooks = self._loader.get_basedir(), {"": hook} if hook else {}
-                with using_environment(environment_for_controller(self._task, variables, self._templar, True)[0]):
-                    result = run_topologies(self.command, {"": request}, directory, events(), dispatchers=hooks)[""]
-                result.update({"on_event_ran": True} if hook else {})
-                topology = request.mask_secrets(request.topology)
-                if is_reported and (warnings := warnings_beside_report(topology, result, result.pop("warnings", ()))):
-                    result["warnings"] = warnings
-                return result
-        if is_reported:  # Ansible takes the warnings of a module before they could be filtered here
-            self._task.environment = [*(self._task.environment or ()), {REPORTED_VARIABLE: "1"}]
-        health = self._reporter.running_module() if self._reporter else nullcontext()
-        with health, events(), stop_module_on_interrupt():
-            result = self._execute_module(
-                self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
+    def _execute_as_module(self, job: Job, arguments: dict[str, Any]) -> Result:
+        """Let Ansible run the module. It takes the user and the environment only from the task and its connection."""
+        if not job.place.becomes:
+            self._connection.become = None
+        environment = list(self._task.environment or ()) if job.environment is None else [job.environment]
+        # Ansible takes the warnings of a module before they could be filtered here.
+        self._task.environment = [*environment, *([{REPORTED_VARIABLE: "1"}] if self._is_reported(job.caller) else ())]
+        variables = cast(Result, job.caller.variables)
+        with self._reporter.running_module() if self._reporter else nullcontext(), stop_module_on_interrupt():
+            result: Result = self._execute_module(
+                self.module,
+                arguments,
+                task_vars=variables,
+                wrap_async=bool(self._task.async_val),
             )
         if result.get("rc") == _COMMAND_NOT_FOUND:  # a topology's host has the controller's interpreter by default
             remedy = "Install Python 3.15 on that host, and set ansible_python_interpreter to its path"
             result["msg"] = f"{result.get('msg', '')} {remedy}"
         return result
 
-    @property
-    def _runs_on_controller(self) -> bool:
-        """Whether the module's work is done on the controller, as the current user."""
-        is_local = self._connection.transport == "local" and self._connection.become is None
-        return bool(self._named and self._named.is_elsewhere) or (is_local and not self._task.async_val)
+    def _is_reported(self, caller: Caller) -> bool:
+        return self.kind is Kind.ROLE and caller.is_in_our_playbook
+
+
+@contextmanager
+def _waiting_for_other_hosts(topology: str) -> Generator[None]:
+    """Heal for one host of the play at a time, also if they share no run and the topology stores no state."""
+    with Path(C.DEFAULT_LOCAL_TMP, f"{topology.encode().hex()[:200]}.lock").open("wb") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        yield
 
 
 def _warn_of_skipped_hooks(topology: TopologyDefinition) -> None:
     if hooks := " and ".join(hook for hook in HOOKS.values() if f"topology_{hook}" in topology.variables):
         Display().warning(
             f"topology {topology.name!r}: a module does not run {hooks}. To run hooks, use the role {ROLE} with "
-            f"topology_name: {topology.name}"
+            f"topology: {topology.name}"
         )
 
 

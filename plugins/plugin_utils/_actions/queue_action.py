@@ -4,37 +4,34 @@
 """Runs the module ``event_queue`` where the topology's state is, and completes its event."""
 
 import os
-from collections.abc import Mapping
-from typing import Any
 
 from ...module_utils._state.events.backlog import name_holder
 from .._hooks.hook import find_queue_arguments, has_time_for_event
 from .._hooks.located_events import begin_event_hook, end_hooks
-from .._topology.definition import TopologyDefinition
-from .._topology.find import OWN_TASK, find_topology_of_role
-from .module_action import ModuleAction
+from .._topology.caller import Caller, Kind
+from .._topology.find import resolve
+from .jobs import prepare_job
+from .module_action import ModuleAction, Result
 
 
 class QueueAction(ModuleAction):
-    module = "selfheal.cluster.event_queue"
-    is_interruptible = is_shared_by_batch = False
+    """It accepts any mistake that still lets the module find the state. The run has reported that mistake."""
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        topology = find_topology_of_role(task_vars or {}, self._templar, self._loader)
+    module = "selfheal.cluster.event_queue"
+    kind = Kind.ROLE
+    is_interruptible = False
+
+    def _run_task(self, caller: Caller) -> Result:
+        topology, spec = resolve(caller, self._task.args.get("topology")), self.command.spec
         end_hooks(topology.variables)
-        self._arguments = find_queue_arguments(topology, self._task.args)
-        result: dict[str, Any] = (
-            super().run(tmp, {**(task_vars or {}), OWN_TASK: True}) if self._arguments else {"changed": False}
-        )
+        place = self._choose_place(topology, self._find_target(caller))
+        if place.refusal or not (found := find_queue_arguments(topology, self._task.args)):
+            return {"changed": False}
+        arguments = {option: value for option, value in self._task.args.items() if option in spec}
+        arguments |= {**found, "holder": name_holder(os.getppid())}
+        if arguments["step"] == "next" and not has_time_for_event():
+            arguments["step"] = "finish"
+        result = self._run_job(prepare_job(caller, topology, spec, {}, place, arguments))
         if "event" in result:
             result["event"] = begin_event_hook(result["event"], topology.variables, topology.templar)
         return result
-
-    def _find_problem(self, topology: TopologyDefinition) -> None:
-        """Accept any mistake that still lets the module find the state. The run has reported that mistake."""
-
-    def _complete_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        arguments = {**self._task.args, **self._arguments, "holder": name_holder(os.getppid())}
-        return (
-            {**arguments, "step": "finish"} if arguments["step"] == "next" and not has_time_for_event() else arguments
-        )

@@ -15,12 +15,13 @@ from ansible import context
 from ansible.parsing.vault import VaultHelper
 from ansible.template import is_trusted_as_template
 
-from ...module_utils._private_api import inventory_host
-from .._inventory.cluster_file import ADD_HOST
-from .._inventory.extra_vars import is_own_playbook
+from .._inventory.cluster_file import DEFINITION, definition_group_name
+from .._inventory.playbooks import is_own_playbook
 from .._inventory.vault import share_vault_passwords
 from .._monitor.health_files import DIRECTORY_VARIABLE
-from .._topology.find import is_reference
+from .._topology.caller import is_reference
+from .._topology.definition import TopologyDefinition
+from .._topology.layers import SETTINGS, Origin
 from .hook import Hook
 
 _OPTIONS = {
@@ -34,6 +35,10 @@ _OPTIONS = {
         )
     },
 }
+_NO_HOST = (
+    "the topology has no host. Remove topology_hosts: false from the cluster file. In AWX, run the loop with the "
+    "playbook selfheal.cluster.converge and the inventory of the schedule"
+)
 _NOT_OF_PLAY = (
     "ansible_play_",
     "ansible_role_",
@@ -48,32 +53,39 @@ _SET_BY_ANSIBLE = (
 )
 
 
-def why_no_second_playbook(task: Any, variables: Mapping[str, Any]) -> str:
+def why_no_second_playbook(topology: TopologyDefinition) -> str:
     """Return why another process of Ansible cannot run a hook for this host, or nothing if it can."""
     files = (context.CLIARGS.get(name) for name in ("become_password_file", "connection_password_file"))
     is_piped = any(file and not os.path.isfile(file) for file in files)
     if is_piped or context.CLIARGS.get("ask_pass") or context.CLIARGS.get("become_ask_pass"):
         return "a password was typed or piped in. Use --become-password-file or --connection-password-file with a file"
-    name = variables["inventory_hostname"]
-    if name not in variables["hostvars"]:
-        return f"the topology has no host. {ADD_HOST}"
-    if not variables.get("inventory_file") and name in variables["groups"]["all"]:
+    caller, name = topology.caller, topology.name
+    if stored := caller.inventory.groups.get(definition_group_name(name)) if topology.host else None:
+        # The other process runs one of the collection's playbooks.
+        return "" if stored.vars[DEFINITION].get("may_have_host") or topology.has_host else _NO_HOST
+    if not topology.variables.get("inventory_file") and name in caller.inventory.hosts:
         return "a task has added the topology's host. Put the host into an inventory"
-    if task.delegate_to not in (None, name) and variables["hostvars"][name].get("ansible_connection") != "local":
+    if (
+        caller.task.delegate_to not in (None, name)
+        and caller.variables["hostvars"][name].get("ansible_connection") != "local"
+    ):
         return "the role is delegated. Run it in a play on localhost"
     return ""
 
 
 class CommandLine:
-    """The command for the hooks of this run. Create it in Ansible's worker, which shares its Vault passwords.
+    """The command for the hooks of this run. Create it in Ansible's worker, which shares its Vault passwords."""
 
-    :param task: the task that runs the loops.
-    """
-
-    def __init__(self, task: Any, variables: Mapping[str, Any]) -> None:
+    def __init__(self, topology: TopologyDefinition) -> None:
+        task, variables = topology.caller.task, topology.variables
         self.directory = os.getcwd()
-        self._extra = task.get_variable_manager().extra_vars
-        self._of_play = _find_variables_of_play(task, variables)
+        # A topology of the inventory takes no setting from a play's variables, so those of the call become extra ones.
+        of_call = {name for one in topology.layers if one.origin is Origin.CALL for name in one.values if topology.host}
+        self._extra = {
+            **task.get_variable_manager().extra_vars,
+            **{name: variables[name] for name in SETTINGS.intersection(of_call, variables)},
+        }
+        self._of_play = _find_variables_of_play(topology)
         self._beside = _find_directories_beside_playbook(task, variables)
         # Ansible overwrites a running task's connection with the one in use, which is local here.
         around = task.get_first_parent_include() or task.get_play()
@@ -117,15 +129,16 @@ def _find_directories_beside_playbook(task: Any, variables: Mapping[str, Any]) -
     return [path for name in ("group_vars", "host_vars") if (path := Path(directory, name).absolute()).is_dir()]
 
 
-def _find_variables_of_play(task: Any, variables: Mapping[str, Any]) -> dict[str, Any]:
+def _find_variables_of_play(topology: TopologyDefinition) -> dict[str, Any]:
     """Return the variables from the user's own play and its roles."""
-    name = variables["inventory_hostname"]
-    host = inventory_host(variables["hostvars"], name)
+    task, manager = topology.caller.task, topology.caller.variable_manager
+    host = topology.host or topology.caller.inventory.get_host(topology.name)
     if not (host and is_own_playbook()):
         return {}
     # A running task's variables include its local connection, which must not apply to a hook's delegated tasks.
-    in_play = task.get_variable_manager().get_vars(task.get_play(), host, None if task.run_once else task, False)
-    of_host = variables["hostvars"].raw_get(name)
+    in_play = manager.get_vars(task.get_play(), host, None if task.run_once else task, False)
+    of_host = manager.get_vars(host=host, include_hostvars=False)
+    in_play = {key: value for key, value in in_play.items() if not (topology.host and key in SETTINGS)}
     return {
         key: value
         for key, value in in_play.items()

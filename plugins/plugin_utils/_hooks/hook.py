@@ -19,7 +19,7 @@ from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
 from ...module_utils._state.events.backlog import new_event
 from ...module_utils._state.storage.jobs import detect_run_context
 from .._runner.interruption import is_interrupted
-from .._topology.arguments import build_validated_request
+from .._topology.arguments import build_arguments, build_validated_request
 from .._topology.definition import TopologyDefinition
 
 _SECONDS_IN_SCHEDULED_RUN = 45.0
@@ -58,7 +58,7 @@ def find_queue_arguments(topology: TopologyDefinition, given: Mapping[str, Any])
     for options in (QUEUE_SPEC.keys(), QUEUE_SPEC.keys() - {"driver_config"}):
         with suppress(AnsibleError, TypeError, ValueError):
             defaults = {option: given[option] for option in options & given.keys()}
-            found = topology.complete_arguments(defaults, options, are_defaults=True)
+            found = build_arguments(topology, options, defaults)
             task_file = topology.variables.get("topology_list_nodes_tasks")
             found |= discovery_options_with_defaults({**found, "list_nodes_tasks": task_file})
             build_validated_request(found, QUEUE_SPEC, False)

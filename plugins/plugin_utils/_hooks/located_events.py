@@ -16,7 +16,7 @@ from ...module_utils._model.results import Identities
 from ...module_utils._model.roster import LEFT
 from ...module_utils._model.trouble import TROUBLE_EVENTS
 from ...module_utils._reconcile.machines import find_machines
-from .._inventory.machines import all_hosts, find_discovered_hosts
+from .._inventory.machines import find_discovered_hosts
 from .._runner.exit_report import set_exit_report
 from .._topology.user_hosts import choose_fallback_host, describe_missing_hosts, describe_user_hosts
 
@@ -70,7 +70,7 @@ def begin_hooks(
             located.append({**event, "address": None, "host": None})
             continue
         # A discovered host with the name of a member that has left would be its replacement.
-        discovered = () if event["event"] in _DEPARTURES else all_hosts(variables)
+        discovered = () if event["event"] in _DEPARTURES else set(variables["groups"]["all"])
         fallback = choose_fallback_host(topology, event["node"], identity.address, discovered, named)
         # A topology may be named like a node's host, and its tasks run on the controller.
         is_topology = fallback in variables["groups"].get("topologies", ())

@@ -3,30 +3,28 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides how the hooks of a loop are run, and says so when the loop starts."""
 
-from typing import Any
-
 from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
 from .._inventory.cluster_file import describe_late_hooks
 from .._inventory.controller_paths import with_controller_paths
 from .._report.terminal import print_warning
 from .._topology.arguments import build_validated_request
 from .._topology.definition import TopologyDefinition
+from .._topology.module_defaults import read_module_defaults
 from .command_line import CommandLine, why_no_second_playbook
 from .dispatcher import Dispatcher
 from .hook import find_queue_arguments
 from .role_options import RoleOptions
 
+_MODULE = "selfheal.cluster.membership"
 _AS_MODULE = (
     "the loop runs as a separate module. Run it on the controller with Ansible's own Python, and without become, "
     "environment or a task timeout"
 )
 
 
-def prepare_hooks_of_loop(
-    task: Any, topology: TopologyDefinition, log_file: str, is_in_process: bool = True
-) -> Dispatcher | None:
+def prepare_hooks_of_loop(topology: TopologyDefinition, log_file: str, is_in_process: bool = True) -> Dispatcher | None:
     """Warn of the hooks that run only when the loop ends. Return the dispatcher if ``on_event`` can run at once."""
-    variables = topology.variables
+    variables, task = topology.variables, topology.caller.task
     options = RoleOptions(variables, topology.resolve)
     subject = f"topology {str(variables['inventory_hostname'])!r}"
     if task.check_mode:
@@ -34,10 +32,16 @@ def prepare_hooks_of_loop(
     if late := describe_late_hooks(dict(options.task_files())):
         print_warning(f"{subject}: {late}")
     hook = options.event_hook()
-    obstacle = why_no_second_playbook(task, variables) if is_in_process else _AS_MODULE
+    obstacle = why_no_second_playbook(topology) if is_in_process else _AS_MODULE
     if hook and obstacle:
         print_warning(f"{subject}: the hook on_event runs only when this loop ends, because {obstacle}")
-    if not hook or obstacle or not (arguments := find_queue_arguments(topology, task.args)):
+    if (
+        not hook
+        or obstacle
+        or not (
+            arguments := find_queue_arguments(topology, read_module_defaults(task, topology.caller.templar, _MODULE))
+        )
+    ):
         return None
     request = build_validated_request(with_controller_paths(arguments, topology.directory), QUEUE_SPEC, False)
-    return Dispatcher(hook, CommandLine(task, variables), request, log_file)
+    return Dispatcher(hook, CommandLine(topology), request, log_file)

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads and validates the options that the role ``converge`` handles itself: hooks, and user-supplied task files."""
 
+import math
 import os
 from collections.abc import Callable, Iterator, Mapping
 from itertools import chain
@@ -22,6 +23,7 @@ from .located_events import HOOKS
 _DRIVER_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 _DRIVER_OPTIONS = ("driver", "driver_config", "connect", "disconnect", "list_nodes")
 _TASK_FILE_OPTIONS = "list_nodes_tasks, connect_tasks and disconnect_tasks"
+_START_TIMEOUT, _MAX_ROUNDS = 30, 5
 
 
 class RoleOptions:
@@ -71,6 +73,15 @@ class RoleOptions:
         for option, file in self._files.items():
             if isinstance(file, str):
                 yield option, os.path.join(directory, os.path.expanduser(file))
+
+    def describe_limits(self) -> dict[str, int | float]:
+        """Return the options that the role's tasks need. Call this only if all options are valid."""
+        start, rounds = self._option_value("start_timeout"), str(self._option_value("max_rounds"))
+        return {
+            "event_timeout": math.ceil(self._event_timeout()),
+            "start_timeout": parse_duration("start_timeout", _START_TIMEOUT if start in (None, "") else start),
+            "max_rounds": int(rounds) if rounds.isdecimal() else _MAX_ROUNDS,
+        }
 
     def _missing_files(self) -> Iterator[str]:
         for option, file in self._files.items():

@@ -14,6 +14,7 @@ from ansible.parsing.vault import EncryptedString
 from ...module_utils._config.sources import written_sources
 from ...module_utils._model.nodes import PARTIAL
 from ...module_utils._model.reasons import Verdict
+from .._topology.definition import TopologyDefinition
 from .._topology.hook_variables import find_named_variables
 from .command_line import CommandLine
 from .hook import Hook, build_test_event
@@ -66,14 +67,14 @@ def check_task_file(option: str, path: str, variables: Mapping[str, Any], loader
             ) from None
 
 
-def send_test_event(task: Any, variables: Mapping[str, Any], hook: Hook, result: Mapping[str, Any]) -> None:
+def send_test_event(topology: TopologyDefinition, hook: Hook, result: Mapping[str, Any]) -> None:
     """Run the hook ``on_event`` for a test event.
 
     :raises ValueError: the hook has failed.
     """
     lines: list[str] = []
     try:
-        with start_hook_process(CommandLine(task, variables), hook, lines.append) as process:
+        with start_hook_process(CommandLine(topology), hook, lines.append) as process:
             problem = process.deliver(lambda: build_test_event(result))
     except OSError as error:
         problem = str(error)

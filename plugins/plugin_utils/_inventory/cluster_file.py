@@ -8,11 +8,9 @@ import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
-from ansible import context
 from ansible.module_utils.datatag import native_type_name
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.inventory import to_safe_group_name
-from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
@@ -81,12 +79,16 @@ _FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"
 TOPOLOGIES = "topologies"
 """The group of the topologies' hosts."""
 ADD_HOST = (
-    "Topologies have hosts unless their file sets topology_hosts: false. In AWX they need an inventory of their own, "
-    "in which no play for all runs, and whose source has the variable SELFHEAL_CLUSTER_DISCOVER: false"
+    "A topology is a host only while the command line has no other playbook than this collection's. In your own play, "
+    "name the topology in the option topology of a module or of the role. To get its host all the same, set "
+    "topology_hosts: true in the cluster file, and keep it out of your other plays with hosts: all:!topologies"
 )
 NODE_GROUP_PREFIX = "cluster_"
 DEFINITION_GROUP_PREFIX, DEFINITION = "selfheal_topology_", "__topology"
-"""A topology that has no host is stored in this variable of an empty group, with its ``name`` and ``variables``."""
+"""A topology that has no host is stored in this variable of an empty group, with its ``name`` and ``variables``.
+
+A topology's host has it too if a later inventory could change that host.
+"""
 MERGED_VARIABLES = ("topology_policy", "topology_driver_config")
 """The dictionaries whose keys may be set in several places."""
 HIDDEN_LAYERS = "__topology_layers"
@@ -277,24 +279,6 @@ def group_name(topology: str) -> str:
 
 def definition_group_name(topology: str) -> str:
     return str(to_safe_group_name(DEFINITION_GROUP_PREFIX + topology))
-
-
-def project_directories(path: str) -> list[str]:
-    """Return the directories of a cluster file, of the other inventories and of the playbooks."""
-    cli_args = context.CLIARGS
-    named = cli_args.get("args") or ()
-    playbooks = [one for one in ([named] if isinstance(named, str) else named) if os.path.isfile(one)]
-    places = [path, *(cli_args.get("inventory") or ()), *playbooks, *filter(None, [cli_args.get("basedir")])]
-    return [one if os.path.isdir(one) else os.path.dirname(one) for one in map(os.path.abspath, places)]
-
-
-def load_vars_files(loader: Any, path: str, entities: Sequence[Any]) -> dict[str, Any]:
-    """Load the project's ``host_vars`` and ``group_vars`` of hosts and groups, which need not be in the inventory."""
-    plugin = vars_loader.get("ansible.builtin.host_group_vars")
-    loaded: dict[str, Any] = {}
-    for directory in project_directories(path):
-        loaded.update(plugin.get_vars(loader, directory, entities))
-    return loaded
 
 
 def invalid_topology_vars(problem: str) -> dict[str, Any]:

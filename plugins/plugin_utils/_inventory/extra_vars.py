@@ -8,16 +8,12 @@ from collections.abc import Collection
 from ansible import context
 from ansible.parsing.splitter import parse_kv, split_args
 
+from .playbooks import is_own_playbook
 from .variables import ROLE_VARIABLES, TOPOLOGY
 
 _LOOSE_WORDS = "_raw_params"
 _CUT_OFF = "A value in -e has a space, where Ansible cuts it off. Put it in quotes of its own: -e \"{}='A B'\"."
 _OURS = TOPOLOGY.union(*ROLE_VARIABLES.values(), ("for", "why"))
-
-
-def is_own_playbook() -> bool:
-    """Whether any playbook on the command line is the user's own."""
-    return not all(one.startswith("selfheal.cluster.") for one in context.CLIARGS["args"] or ())
 
 
 def describe_dropped_words(variables: Collection[str]) -> str | None:

@@ -12,8 +12,6 @@ import os
 import shlex
 import sys
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack
-from contextvars import ContextVar
 from functools import lru_cache
 from typing import Any, NamedTuple
 
@@ -32,12 +30,11 @@ from ...module_utils._private_api import hide_messages
 from ...module_utils._strategies.common.programs import NESTED_PROBLEM
 from ...module_utils._strategies.inventory.settings import NO_SOURCE_FILE
 from .controller_paths import with_controller_paths
+from .other_inventories import IS_READING_GROUPS
 from .raw_text import is_cluster_file
 from .source_options import LocatedError, PluginError, poll_source, validate_source
 from .vault import describe_missing_password, is_vault_error
 
-IS_READING_GROUPS = ContextVar("is_reading_groups", default=False)
-"""Whether the sources are being parsed for their groups. The inventory plugin then skips cluster files."""
 _NO_HOST = "/vars_from"
 """Ansible loads no ``host_vars`` for a name that starts with a slash."""
 _HOST_ONLY = ("inventory_hostname", "inventory_hostname_short", "ansible_facts", "ansible_local", "vars")
@@ -112,9 +109,7 @@ def _parse_sources(loader: DataLoader, sources: tuple[str, ...], directory: str)
     for source in sources:
         if "," not in source and not os.path.exists(source):
             raise PluginError(f"the inventory {source} does not exist")
-        with ExitStack() as stack:
-            stack.callback(IS_READING_GROUPS.reset, IS_READING_GROUPS.set(True))
-            errors = stack.enter_context(hide_messages(Display()))
+        with IS_READING_GROUPS.set(True), hide_messages(Display()) as errors:
             try:
                 if not manager.parse_source(source, cache=True) and not errors and os.path.isdir(source):
                     raise PluginError(f"the directory {source} {NO_SOURCE_FILE}")

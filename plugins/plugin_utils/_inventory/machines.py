@@ -37,7 +37,8 @@ DISCOVERED_VARIABLE = "__node_is_discovered"
 NAMED_VARIABLE = "__node_is_named"
 """Marks a node's host that may be one of the user's machines too, because it matches or ``hostnames`` has named it.
 
-The value has the keys ``node``, ``address`` and ``is_shared``, which says whether another inventory has the host.
+The value has the keys ``node``, ``address`` and ``is_shared``, which says whether another inventory has the host. A
+machine with several nodes has no ``node``.
 """
 _PORT_VARIABLES = ("port", "redis_port", "valkey_port")
 _FACTS = ("hostname", "fqdn", "nodename", "all_ipv4_addresses", "all_ipv6_addresses")
@@ -67,11 +68,6 @@ def describe_machine(host: str, variables: Mapping[str, Any], templar: Templar) 
     return list(dict.fromkeys((str(address), *names, *ports)))
 
 
-def all_hosts(variables: Mapping[str, Any]) -> set[str]:
-    """Return the names of the inventory's hosts, including those that the group ``all`` leaves out."""
-    return {host for hosts in variables["groups"].values() for host in hosts}
-
-
 def discovered_node_name(variables: Mapping[str, Any]) -> str | None:
     """Return the name of the node for which the inventory plugin created a host, or None for any other host."""
     if named := variables.get(NAMED_VARIABLE):
@@ -83,7 +79,7 @@ def find_discovered_hosts(topology: str, variables: Mapping[str, Any]) -> dict[s
     """Return the hosts that the option ``hostnames`` has given to a topology's nodes, by node name."""
     hosts = variables["groups"].get(group_name(topology), ())
     marks = ((host, variables["hostvars"].raw_get(host).get(NAMED_VARIABLE)) for host in hosts)
-    return {str(mark["node"]): str(host) for host, mark in marks if mark}
+    return {str(mark["node"]): str(host) for host, mark in marks if mark and mark["node"]}
 
 
 def _texts(values: Mapping[str, Any], keys: Iterable[str], templar: Templar) -> Iterator[str]:

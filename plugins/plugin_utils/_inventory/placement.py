@@ -1,144 +1,109 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Puts a cluster file's topologies and nodes into the inventory, once Ansible has read all other inventories.
-
-The outcome is therefore the same in every order of the inventories.
-"""
+"""Puts the topologies of a cluster file into the inventory, as data or as hosts."""
 
 import os
-from collections.abc import Callable, Mapping
-from pathlib import Path
+from collections.abc import Mapping, Sequence
+from functools import cached_property
 from typing import Any
 
 from ansible import context
 from ansible.inventory.host import Host
-from ansible.utils.display import Display
-from ansible.vars.plugins import get_vars_from_inventory_sources
+from ansible.inventory.manager import InventoryManager
 
-from ...module_utils._model.names import abbreviate_names
-from .cluster_file import (
-    DEFINITION,
-    TOPOLOGIES,
-    definition_group_name,
-    invalid_topology_vars,
-    load_vars_files,
-    project_directories,
-)
-from .hidden_layers import HiddenLayers
-from .machines import DISCOVERED_VARIABLE, NAMED_VARIABLE
-from .problems import InventoryProblems
-from .unlisted_hosts import ClusterHosts
-lazy from .own_machines import merge_into_machines  # needs the network code, which most runs do without
+from .cluster_file import DEFINITION, HIDDEN_LAYERS, MERGED_VARIABLES, TOPOLOGIES, definition_group_name
+from .other_inventories import OtherInventories, has_any_text
+from .source_options import PluginError
 
-DISCOVER_VARIABLE = "SELFHEAL_CLUSTER_DISCOVER"
+type _Variables = Mapping[str, Any]
 
 
 class Placement:
-    """What one cluster file adds to the inventory.
+    """Adds the topologies of the cluster file at ``path``."""
 
-    ``topologies``: the variables of each topology. ``nodes``: the hosts that have a node's default name.
-    ``unknown_groups``: the groups whose nodes could not be listed. ``used_groups``: those that the topologies read.
+    def __init__(self, inventory: Any, others: OtherInventories, path: str) -> None:
+        self._inventory, self._others, self._path = inventory, others, os.path.abspath(path)
+        self._is_export = bool(context.CLIARGS.get("export"))
+        if self._is_export:  # AWX imports the group_vars only of the groups that exist
+            inventory.add_group(TOPOLOGIES)
 
-    :param has_hosts: the option ``topology_hosts``.
-    :param is_inventory: whether the user has asked for the nodes as an inventory, so that ``all`` includes them.
-    """
+    def add_data(self, name: str, variables: _Variables, may_have_host: bool = False) -> None:
+        """Store a topology in a variable of an empty group, which AWX imports, and deletes with the topology.
 
-    def __init__(self, inventory: Any, loader: Any, path: str, has_hosts: bool, is_inventory: bool) -> None:
-        self._inventory, self._loader, self._path = inventory, loader, os.path.abspath(path)
-        self._has_hosts, self._is_inventory = has_hosts, is_inventory
-        self.topologies: dict[str, Mapping[str, Any]] = {}
-        self.nodes: list[Host] = []
-        self.unknown_groups: set[str] = set()
-        self.used_groups: set[str] = set()
-        _after_all_sources(inventory, self._place)
+        :param may_have_host: whether the topology has a host in the collection's playbooks.
+        """
+        variables = {**variables, **self._keep_replaced_values(name, variables)}
+        for layer in self._others.read_variable_files(Host(name)) if self._is_export else ():
+            variables = {**variables, **layer}  # a job may have another project, which lacks these files
+        definition = {"name": name, "variables": variables, "may_have_host": may_have_host and not self._is_export}
+        self._inventory.groups[self._inventory.add_group(definition_group_name(name))].set_variable(
+            DEFINITION, definition
+        )
 
-    def _place(self) -> None:
-        # AWX imports with --export, and puts every host that it gets into the group all. A source with this variable
-        # is only for the collection's playbooks, which need the hosts.
-        is_for_schedule = os.environ.get(DISCOVER_VARIABLE, "").lower() in ("false", "no", "off", "0")
-        is_import = bool(context.CLIARGS.get("export")) and not is_for_schedule
-        layers, problems = HiddenLayers(self._inventory, self._loader, self._path), InventoryProblems(self._path)
-        hosts = ClusterHosts.install(self._inventory)
-        hosts.are_shown = "export" in context.CLIARGS and not is_import
-        for name, variables in self.topologies.items():
-            host = hosts.get(name) or Host(name)
-            if name in hosts and all(group.name != TOPOLOGIES for group in host.get_groups()):
-                problem = (
-                    f"topology {name!r}: another inventory has a host with the same name. Rename the host or the "
-                    f"topology. If the host is meant to represent this topology, add it to the group {TOPOLOGIES!r}."
-                )
-                if self._has_hosts:  # the playbooks must fail for it
-                    problems.add_error(problem, reported_on_use=True)
-                    name, variables = f"{TOPOLOGIES}.{name}", invalid_topology_vars(problem)
-                host = Host(name)
-            variables = {**variables, **layers.describe(host, variables), **host.vars}
-            if is_import or not self._has_hosts:
-                self._add_definition(host, variables, is_import)
-            else:
-                hosts.unlist([self._add_host(host, variables)])
-        hosts.missing_groups |= (self._find_group_variables() | self.used_groups).intersection(self.topologies)
-        hosts.mark_as_unknown(self.unknown_groups)
-        hosts.unlist(self._find_extra_nodes(is_import))
-        problems.print_errors()
-
-    def _add_host(self, host: Host, variables: Mapping[str, Any]) -> Host:
-        origin = {"inventory_file": self._path, "inventory_dir": os.path.dirname(self._path)}
-        # Ansible calls the vars plugins that run at the start only for the hosts that it lists.
-        early = get_vars_from_inventory_sources(self._loader, _sources(), [host], "inventory")
-        host.vars = {**origin, **variables, **early}
-        self._inventory.groups[TOPOLOGIES].add_host(host)
-        return host
-
-    def _add_definition(self, host: Host, variables: Mapping[str, Any], is_import: bool) -> None:
-        """Store the topology in a variable of an empty group, which AWX imports, and deletes with the topology."""
-        if self._inventory.hosts.get(host.name) is host:
-            self._inventory.remove_host(host)
-        if is_import:  # a job may have another project, which lacks these files
-            variables = {**variables, **load_vars_files(self._loader, self._path, [host])}
-        group = self._inventory.groups[self._inventory.add_group(definition_group_name(host.name))]
-        group.set_variable(DEFINITION, {"name": host.name, "variables": dict(variables)})
-
-    def _find_group_variables(self) -> set[str]:
-        """Return the names that have ``group_vars``."""
-        files = (file for one in project_directories(self._path) for file in Path(one, "group_vars").glob("*"))
-        return {name for file in files for name in (file.name, file.stem)}
-
-    def _find_extra_nodes(self, is_import: bool) -> list[Host]:
-        """Make each node that is one of the user's machines that host. Return the others, unless ``all`` gets them."""
-        nodes = [host for host in dict.fromkeys(self.nodes) if self._inventory.hosts.get(host.name) is host]
-        machines = [host for host in self._inventory.hosts.values() if _is_machine(host)] if nodes else []
-        if machines:
-            nodes = merge_into_machines(self._inventory, self._loader, self._path, nodes, machines)
-        if self._is_inventory or not (machines or is_import):
-            return []
-        if is_import and nodes:
-            Display().warning(
-                f"{abbreviate_names([host.name for host in nodes])} are left out of this export, because plays for all "
-                f"hosts would run on them. To export the nodes, set hostnames or topology_hosts: false in {self._path}"
+    def check_host_name(self, name: str, variables: _Variables) -> None:
+        """Raise PluginError if a host of this name would get mixed up with the user's machines."""
+        own = self._others.find_hosts(name)
+        if own and all(group.name != TOPOLOGIES for host in own for group in host.get_groups()):
+            raise PluginError(
+                f"topology {name!r}: another inventory has a host with the same name. Rename the host or the "
+                f"topology. If the host is meant to represent this topology, add it to the group {TOPOLOGIES!r}."
             )
-        return nodes
+        if self._others.find_groups(name) and (parents := self._find_constructed_parents(name, variables)):
+            raise PluginError(
+                f"topology {name!r}: your group of this name would become a part of {parents[0]!r}, because the plugin "
+                "constructed takes the topology's host for that group. Make Ansible read the cluster file last: pass "
+                f"it after your inventory, or rename it to zz_{os.path.basename(self._path)}"
+            )
+
+    def add_host(self, name: str, variables: _Variables) -> None:
+        """Add a topology's host. Ansible's own functions would set its variables on a group of the same name."""
+        own = self._others.find_hosts(name)
+        origin = {"inventory_file": self._path, "inventory_dir": os.path.dirname(self._path)}
+        variables = {**origin, **variables, **self._keep_replaced_values(name, variables)}
+        variables |= {key: value for host in own for key, value in host.vars.items()}
+        if self._others.later_files and not self._is_export:  # constructed may add groups and variables to any host
+            groups = [group.name for host in own for group in host.get_groups()]
+            variables = {**variables, DEFINITION: {"name": name, "variables": variables, "groups": groups}}
+        host = self._inventory.hosts.setdefault(name, Host(name))
+        host.vars = dict(variables)
+        self._inventory.add_host(name, self._inventory.add_group(TOPOLOGIES))
+
+    def _find_constructed_parents(self, name: str, variables: _Variables) -> list[str]:
+        files = [one for one in self._others.later_files if has_any_text(one, ["constructed"])]
+        trial = self._others.read([])
+        trial.add_host(name, trial.add_group(TOPOLOGIES))
+        trial.hosts[name].vars = dict(variables)
+        group = trial.groups[trial.add_group(name)]
+        self._others.read(files, trial)
+        declared = {parent.name for one in self._others.find_groups(name) for parent in one.parent_groups}
+        return [parent.name for parent in group.parent_groups if parent.name not in declared]
+
+    def _keep_replaced_values(self, name: str, of_file: _Variables) -> _Variables:
+        """Return a variable with each ``policy`` and ``driver_config`` that a task could not see, if there is any.
+
+        Ansible keeps only the last inventory's value. An export also combines the variable files.
+        """
+        of_host = [of_file, *(one.hosts[name].vars for one in self._separate if name in one.hosts)]
+        of_host += self._others.read_variable_files(Host(name)) if self._is_export else ()
+        layers = {"of_groups": self._of_groups, "of_host": _select_merged(of_host)}
+        is_needed = self._of_groups or _select_merged(of_host[1:]) or ("export" not in context.CLIARGS)
+        return {HIDDEN_LAYERS: layers} if is_needed else {}
+
+    @cached_property
+    def _of_groups(self) -> list[_Variables]:
+        layers: list[_Variables] = []
+        for name in ("all", TOPOLOGIES):
+            layers += (one.groups[name].vars for one in self._separate if name in one.groups)
+            layers += self._others.read_variable_files(self._inventory.groups[name]) if self._is_export else ()
+        return _select_merged(layers)
+
+    @cached_property
+    def _separate(self) -> list[InventoryManager]:
+        """Each inventory that may set a merged variable, read alone."""
+        files = self._others.files if self._is_export or self._others.files[1:] else []
+        return [self._others.read([one]) for one in files if has_any_text(one, (*MERGED_VARIABLES, "$ANSIBLE_VAULT"))]
 
 
-def _is_machine(host: Host) -> bool:
-    is_node = DISCOVERED_VARIABLE in host.vars or not host.vars.get(NAMED_VARIABLE, {}).get("is_shared", True)
-    return not is_node and all(group.name != TOPOLOGIES for group in host.get_groups())
-
-
-def _sources() -> list[str]:
-    return list(context.CLIARGS.get("inventory") or ())
-
-
-def _after_all_sources(inventory: Any, function: Callable[[], None]) -> None:
-    """Call a function once, when Ansible has read its last inventory and reconciles the hosts and groups."""
-    waiting = vars(inventory).setdefault("selfheal_placements", [])
-    if not waiting:
-        reconcile = inventory.reconcile_inventory
-
-        def place_and_reconcile() -> None:
-            while waiting:
-                waiting.pop(0)()
-            reconcile()
-
-        inventory.reconcile_inventory = place_and_reconcile
-    waiting.append(function)
+def _select_merged(layers: Sequence[_Variables]) -> list[_Variables]:
+    return [{name: layer[name]} for layer in layers for name in MERGED_VARIABLES if name in layer]

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Explains why a template of a cluster file failed, with the option and its line."""
 
+import os
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -15,7 +16,7 @@ UNDEFINED = re.compile(r"'(\w+)' is undefined")
 
 
 def explain_template_error(error: Exception, topology: str, option: str, path: Any, template: Any) -> str | None:
-    """Return the message for an undefined variable or a failure of ``vars_from``, or None for any other error.
+    """Return the message for an undefined variable, a missing cluster file or a failure of ``vars_from``, or else None.
 
     :param path: the cluster file, if the topology has one.
     :param template: the option's value, with its templates unresolved.
@@ -25,6 +26,12 @@ def explain_template_error(error: Exception, topology: str, option: str, path: A
         if isinstance(cause, TopologyError):
             return str(cause)
         cause = cause.__cause__
+    if path and str(path) in str(error) and not os.path.exists(path):
+        return (
+            f"topology {str(topology)!r}: {option} needs the cluster file {path}, which this run lacks. A topology "
+            f"with {VARS_FROM} or a secret in plain text reads its file in each run. Use the project that has the "
+            "file, or give the secret with Ansible Vault or a lookup"
+        )
     problem = describe_undefined_variable(error, {option: template}) if path else None
     if not problem:
         return None

@@ -68,6 +68,11 @@ def deferred_host_vars(
     return deferred
 
 
+def is_deferred(value: Any) -> bool:
+    """Whether a value is a call of the lookup, which stands for a template of the cluster file."""
+    return isinstance(value, str) and value.startswith(_LOOKUP.partition("%")[0])
+
+
 def _find_templates(options: Mapping[str, Any], is_template: Callable[[Any], bool]) -> Iterator[tuple[str, ...]]:
     for option, value in options.items():
         if isinstance(value, Mapping) and "options" in TOPOLOGY_KEYS[option]:
@@ -137,12 +142,7 @@ class TopologyTemplates:
         name = self._options.get(VARS_FROM)
         if name is None or not self._has_template(value):
             return self._templar.template(value)
-        try:
-            group = read_group_variables(self._loader, self._find_sources(), self._directory, str(name))
-        except LocatedError:
-            raise
-        except PluginError as error:
-            raise PluginError(str(error), error.option or VARS_FROM) from None
+        group = self._read_group()
         own = self._templar.available_variables
         shared = {key: one for key, one in own.items() if not _OF_TOPOLOGY_HOST.match(key)}
         # Like a host's in ``hostvars``, the group's variables are evaluated on use, and among themselves.
@@ -158,6 +158,21 @@ class TopologyTemplates:
         except AnsibleError as error:
             problem = _describe_error(error, str(name), group, str(value))
         raise PluginError(problem)  # without its cause, for which Ansible would print lines of group_vars
+
+    def list_group_variables(self) -> dict[str, Any]:
+        """Return the variables of the group, unevaluated."""
+        group = self._read_group()
+        return {name: group.values[name] for name in group.names}
+
+    def _read_group(self) -> GroupVariables:
+        try:
+            return read_group_variables(
+                self._loader, self._find_sources(), self._directory, str(self._options[VARS_FROM])
+            )
+        except LocatedError:
+            raise
+        except PluginError as error:
+            raise PluginError(str(error), error.option or VARS_FROM) from None
 
     def _has_template(self, value: Any) -> bool:
         """Whether a value contains a template. Within a lookup, Ansible's own check does not search containers."""

@@ -5,7 +5,7 @@
 
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ...module_utils._io.secrets import mask_tracked_secrets
 from ...module_utils._io.text import make_printable, truncate
@@ -13,7 +13,7 @@ from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Role, Verdict
 from . import findings, members
 from .markup import format_time
-from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name
+from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name, parse_result
 from .words import GOOD, describe_quorum, describe_stop_reason, past_tense_verb, topology_status
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
@@ -108,6 +108,14 @@ def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
             stops = (f"may not stop: {text}" for text in _describe_stop_blockers(result))
             lines = (*result.data["picture"], "", *result.data["reasons"], *(actions or nothing), *stops, "")
             yield from (TableLine(make_printable(line)) for line in lines)
+
+
+def result_text(topology: str, result: Any, check_mode: bool) -> str | list[str]:
+    """Return what the role ``converge`` prints: the summary of a run, or the diagram and the plan of an inspection."""
+    parsed = parse_result("", result)
+    if parsed.plan is None:
+        return f"{topology}: {summary_line(parsed, check_mode)}"
+    return [line.text for line in diagram_lines([parsed])][:-1]  # the last line is empty
 
 
 def summary_line(result: TopologyResult, would: bool) -> str:

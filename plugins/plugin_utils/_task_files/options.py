@@ -22,6 +22,12 @@ from .._inventory.cluster_file import FACTS_SPEC
 from .._inventory.source_options import PluginError, strip_ansible_tags, validate_options, validate_source
 from .steps import next_step
 
+OPTIONS_OF_TOPOLOGY = (
+    *("cluster_file", "config", "driver_override", "extra_sources", "facts", "fail_on", "full", "max_rounds", "memory"),
+    *("paused_until", "policy", "policy_override", "strategy", "watch"),
+)
+OPTIONS_OF_CHANGES = ("clear_holds", "hook_id", "make_current", "queue_events", "remove")
+"""The further options of a run that does not only read."""
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "check_mode": {"type": "bool", "default": False},
     "clear_holds": {"type": "bool", "default": False},

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds a module's validated arguments from the task's arguments and the host's ``topology_*`` variables."""
+"""Builds the arguments of a module from a topology and from the options of a task, and validates them."""
 
 import json
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
 from datetime import date
 from typing import Any
 
@@ -16,9 +17,17 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.secret_options import find_secret_options
+from ...module_utils._config.topology import discovery_options_with_defaults
+from ...module_utils._config.unused_options import find_unused_for_driver, find_unused_in_policy
+from ...module_utils._model.errors import add_topology_prefix
+from ...module_utils._model.options import DriverOptions
 from ...module_utils._module import CommandRequest
+from .._inventory.cluster_file import MERGED_VARIABLES
 from .._inventory.source_options import TopologyError
 from .._inventory.template_errors import explain_template_error
+from .caller import Kind
+from .definition import TopologyDefinition
+from .find import list_topologies
 from .hook_variables import identify_hook
 from .run_variables import (
     ALSO_FAIL_ON,
@@ -39,44 +48,96 @@ _SHORTEST_SECRET = 6
 _TYPE_ERRORS = (ArgumentTypeError, ElementError, SubParameterTypeError)
 
 
-class MistypedValueError(TopologyError):
-    """An argument has the wrong type. The message quotes its value, which may contain a secret."""
+class UnsafeMessageError(TopologyError):
+    """An error whose message may quote a secret: that of a template, or that of a value with the wrong type."""
 
 
-def arguments_from_host_variables(
-    host: str, variables: Mapping[str, Any], options: Iterable[str], resolve: Callable[[str], Any]
+def build_arguments(
+    topology: TopologyDefinition, spec: Collection[str], given: Mapping[str, Any] = frozendict()
 ) -> dict[str, Any]:
-    """Convert a host's ``topology_*`` variables, and the variables that change one run, into module arguments.
+    """Return a module's arguments: the topology's settings and the variables of this run, with a task's options.
 
-    :param options: the names of the arguments to look for.
-    :param resolve: returns the templated value of a variable.
+    :raises TopologyError: a template failed.
     """
-    names = [(option, _VARIABLES.get(option, f"topology_{option}")) for option in options]
-    arguments: dict[str, Any] = {}
-    for option, name in (("topology", "topology_name"), *names):
-        try:
-            if name in variables:
-                arguments[option] = resolve(name)
-        except AnsibleValueOmittedError:
-            pass
-        except (AnsibleError, ValueError) as error:
-            explanation = explain_template_error(error, host, option, variables.get("topology_file"), variables[name])
-            if explanation:
-                raise TopologyError(explanation) from None
-            raise
-    arguments["topology"] = arguments.get("topology") or host
-    if "memory" in dict(names) and arguments.get("memory") is None and DEFAULT_MEMORY in variables:
-        arguments["memory"] = resolve(DEFAULT_MEMORY)
-    if "queue_events" in dict(names):
+    given = {option: value for option, value in given.items() if value is not None and option != "topology"}
+    are_defaults, variables = topology.caller.kind is Kind.ROLE, topology.variables
+    arguments = {**given, "topology": topology.state_name}
+    for option in (one for one in spec if one != "topology"):
+        name = _VARIABLES.get(option, f"topology_{option}")
+        if name in variables and (are_defaults or option not in given or name in MERGED_VARIABLES):
+            own = {"lowest" if are_defaults else "highest": given.get(option)} if name in MERGED_VARIABLES else {}
+            with suppress(AnsibleValueOmittedError):
+                arguments[option] = _resolve(topology, option, name, own)
+    if "memory" in spec and arguments.get("memory") is None and DEFAULT_MEMORY in variables:
+        arguments["memory"] = topology.resolve(DEFAULT_MEMORY)
+    if "queue_events" in spec:
         arguments["queue_events"] = bool(arguments.get("queue_events"))
-    if hook := arguments.pop("hook_id", None):
-        arguments["hook_id"] = identify_hook(str(hook), variables, resolve)
-    if "fail_on" in dict(names) and ALSO_FAIL_ON in variables:
-        own, added = arguments.get("fail_on") or [], resolve(ALSO_FAIL_ON) or []
-        arguments["fail_on"] = [word for one in (own, added) for word in (one if isinstance(one, list) else [one])]
-    arguments.update({option: parse_survey_answer(arguments[option]) for option in RUN_VARIABLES.keys() & arguments})
-    if "remove" in arguments:
-        arguments["remove"] = names_to_remove(host, variables, arguments["remove"])
+    if "hook_id" not in given and (hook := arguments.pop("hook_id", None)):
+        arguments["hook_id"] = identify_hook(str(hook), variables, topology.resolve)
+    if "fail_on" in spec and ALSO_FAIL_ON in variables:
+        parts = arguments.get("fail_on") or [], topology.resolve(ALSO_FAIL_ON) or []
+        arguments["fail_on"] = [word for one in parts for word in (one if isinstance(one, list) else [one])]
+    of_run = (RUN_VARIABLES.keys() & arguments) - given.keys()
+    arguments |= {option: parse_survey_answer(arguments[option]) for option in of_run}
+    if "remove" in of_run:
+        arguments["remove"] = names_to_remove(topology.name, _list_neighbours(topology), arguments["remove"])
+    if (
+        "strategy" in spec and "policy" not in spec and "driver" not in spec
+    ):  # the nodes get the names that the topology's driver uses
+        arguments |= discovery_options_with_defaults({**arguments, **_find_options_of_driver(topology)})
+    return _without_unused_shared_keys(topology, arguments, {} if are_defaults else given)
+
+
+def _resolve(topology: TopologyDefinition, option: str, name: str, own: Mapping[str, Any]) -> Any:
+    try:
+        return topology.resolve(name, **own)
+    except AnsibleValueOmittedError:
+        raise
+    except (AnsibleError, ValueError) as error:
+        path, template = topology.variables.get("topology_file"), topology.variables[name]
+        if explanation := explain_template_error(error, topology.name, option, path, template):
+            raise TopologyError(explanation) from None
+        raise UnsafeMessageError(add_topology_prefix(topology.name, f"{option}: {error}")) from None
+
+
+def _list_neighbours(topology: TopologyDefinition) -> list[str]:
+    """Return the topologies among which the names in ``converge_remove`` are looked up."""
+    if not topology.is_in_other_play:
+        return list(topology.variables.get("ansible_play_hosts_all") or [topology.name])
+    return [topology.name] if topology.caller.kind is Kind.ROLE else list_topologies(topology.caller)
+
+
+def _find_options_of_driver(topology: TopologyDefinition) -> dict[str, Any]:
+    options = {}
+    for option in ("driver", "driver_config", "list_nodes_tasks"):
+        with suppress(AnsibleError):  # a discovery needs no cookie
+            options[option] = topology.resolve(f"topology_{option}")
+    return options
+
+
+def _without_unused_shared_keys(
+    topology: TopologyDefinition, arguments: dict[str, Any], of_task: Mapping[str, Any]
+) -> dict[str, Any]:
+    """Drop the keys without an effect that only a variable for many topologies sets.
+
+    The module refuses such a key, but a group's ``drain: true`` is meant for the topologies that can drain.
+    """
+    if not (arguments.get("policy") or arguments.get("driver_config")):
+        return arguments
+    options = {**({} if "driver_config" in arguments else _find_options_of_driver(topology)), **arguments}
+    own = [one.values for one in topology.layers if "topology_strategy" in one.values]
+    own.append({f"topology_{option}": value for option, value in of_task.items()})
+    with suppress(AttributeError, TypeError):  # an option has the wrong type, which validation reports
+        if options.get("list_nodes_tasks"):
+            unused = list(find_unused_in_policy(options.get("policy") or {}, "task files", DriverOptions()))
+        else:
+            unused = list(find_unused_for_driver(options))
+        for section, key, _why in unused:
+            written = [layer[name] for layer in own if (name := f"topology_{section}") in layer]
+            if key in (arguments.get(section) or ()) and all(
+                isinstance(one, Mapping) and key not in one for one in written
+            ):
+                arguments[section] = {name: value for name, value in arguments[section].items() if name != key}
     return arguments
 
 
@@ -94,7 +155,7 @@ def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any
     request = CommandRequest(params, check_mode, secrets, Display().verbosity)
     if validated.error_messages:
         is_mistyped = any(isinstance(one, _TYPE_ERRORS) for one in validated.errors.errors)
-        kind = MistypedValueError if is_mistyped else TopologyError
+        kind = UnsafeMessageError if is_mistyped else TopologyError
         raise kind(request.format_failure(describe_argument_errors(spec, arguments, validated.error_messages)))
     return request
 

@@ -15,7 +15,7 @@ from ansible.errors import AnsibleError
 from ansible.playbook.handler import Handler
 from ansible.template import Templar
 
-from ...module_utils._private_api import inventory_host, task_and_parents, unique_id
+from ...module_utils._private_api import managers_of, task_and_parents, unique_id
 
 _SHOWN_ONCE = ("debug_log", "deprecations", "diff", "exception", "warnings")
 
@@ -35,9 +35,7 @@ def hosts_in_step(task: Any, variables: Mapping[str, Any], templar: Templar) -> 
     def runs_task(name: str) -> bool:
         if not task.when:
             return True
-        host = inventory_host(variables["hostvars"], name)
-        if not host:
-            return False
+        host = managers_of(variables["hostvars"])[0].get_host(name)
         values = task.get_variable_manager().get_vars(play=play, host=host, task=task)
         try:
             return all(map(templar.copy_with_new_env(available_variables=values).evaluate_conditional, task.when))
@@ -58,7 +56,7 @@ def run_once_for_batch(
     # Each repetition has to see what the tasks before it have done.
     repeats = isinstance(task, Handler) or task.loop or task.until or task.retries
     repeats = repeats or any(include.loop for include in _parent_includes(task))
-    if len(batch) < 2 or task.run_once or repeats or not (waits_for_all_hosts(task, templar) and unique_id(task)):
+    if len(batch) < 2 or task.run_once or repeats or not waits_for_all_hosts(task, templar):
         return run()
     place = [unique_id(one) for one in (task.get_play(), task, *task_and_parents(task))]
     key = sha256(json.dumps([place, batch, work], default=str).encode()).hexdigest()

@@ -1,58 +1,83 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A topology's variables, and the module arguments that follow from them."""
+"""A topology as one caller sees it: its settings, and the variables for their templates."""
 
-from collections.abc import Collection, Mapping
-from contextlib import suppress
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from ansible.errors import AnsibleError
+from ansible import constants as C
 from ansible.inventory.host import Host
 from ansible.template import Templar
 
-from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.cluster_file import MERGED_VARIABLES
 from .._inventory.extra_vars import describe_dropped_words
 from .._inventory.hidden_secrets import with_secrets_read
-from .._inventory.source_options import TopologyError
-from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY, check_variables, exclude_user_variables
-from .arguments import arguments_from_host_variables
-from .in_process import connection_of
-from .layers import Layers, merge_by_key
-from .shared_keys import without_unused_shared_keys
+from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables, exclude_user_variables
+from .caller import Caller
+from .layers import SETTINGS, Layer, merge_by_key
 
 
 @dataclass(frozen=True)
 class TopologyDefinition:
-    """A topology, with the variables that a task on its own host would see.
+    """A topology. ``name`` is its name in the inventory, or that of the machine whose variables define it.
 
-    ``is_of_inventory``: False if the topology is only the ``topology_`` variables of one of the user's machines.
-    ``stand_in``: if the inventory holds the topology only as data, the host that was created to collect its variables.
+    ``variables``: what its templates see, with the last value of each setting. ``layers``: the places of the settings.
+    ``host``: None if the topology is not in the inventory. If it is there only as data, a host that stands for it.
+    ``misplaced``: the places whose settings the topology does not take.
     """
 
+    caller: Caller
     name: str
     variables: Mapping[str, Any]
     templar: Templar
-    loader: Any
-    layers: Layers
-    is_of_inventory: bool = True
-    stand_in: Host | None = None
+    layers: Sequence[Layer]
+    host: Host | None = None
+    misplaced: Sequence[Layer] = ()
 
-    def resolve(self, variable: str) -> Any:
-        """Return a variable's value. The layers of ``policy`` and ``driver_config`` are merged by key."""
-        layers = (self.variables, *self.layers[::-1]) if variable in MERGED_VARIABLES else (self.variables,)
-        values = {id(one[variable]): one[variable] for one in layers if variable in one}
-        written = [with_secrets_read(variable, one, self.variables, self.loader) for one in reversed(values.values())]
+    @classmethod
+    def of(
+        cls,
+        caller: Caller,
+        name: str,
+        variables: Mapping[str, Any],
+        layers: Sequence[Layer],
+        host: Host | None = None,
+        misplaced: Sequence[Layer] = (),
+    ) -> TopologyDefinition:
+        """Return the topology whose settings are those of the layers, whatever the variables have."""
+        values = {key: one for key, one in variables.items() if key not in SETTINGS}
+        values |= {key: layer.values[key] for layer in layers for key in SETTINGS.intersection(layer.values)}
+        templar = caller.templar.copy_with_new_env(available_variables=values)
+        return cls(caller, name, values, templar, layers, host, misplaced)
+
+    def resolve(self, variable: str, lowest: Any = None, highest: Any = None) -> Any:
+        """Return a variable's value. ``policy`` and ``driver_config`` are merged by key, with two further values."""
+        layers = [one.values for one in self.layers] if variable in MERGED_VARIABLES else [self.variables]
+        found = (lowest, *(one.get(variable) for one in layers), highest)
+        values = {id(one): one for one in reversed(found) if one is not None}
+        written = [with_secrets_read(variable, one, self.variables, self.caller.loader) for one in values.values()][
+            ::-1
+        ]
         if len(written) > 1:
             return merge_by_key(written, variable == "topology_policy", self.templar.template)
         return self.templar.template(written[0] if written else None)
 
     @property
     def has_host(self) -> bool:
-        return self.stand_in is None
+        """Whether a task can run on the topology's host."""
+        return bool(self.host) and self.name in self.caller.inventory.hosts
+
+    @property
+    def is_in_other_play(self) -> bool:
+        """Whether the play is for other hosts than the topology's, so that its ``become`` is meant for those."""
+        return self.caller.host != self.name
+
+    @property
+    def state_name(self) -> str:
+        return str(self.resolve("topology_name") or self.name)
 
     @property
     def is_local(self) -> bool:
@@ -61,81 +86,34 @@ class TopologyDefinition:
     @property
     def directory(self) -> str:
         """The directory in which the topology's relative paths start."""
-        return str(self.resolve("topology_directory") or self.loader.get_basedir())
+        return str(self.resolve("topology_directory") or self.caller.loader.get_basedir())
 
     def find_problem(self) -> str | None:
         """Return the error message if the topology is invalid, or has a misspelt or misplaced variable."""
-        subject, variables = f"topology {self.name!r}", self.variables
-        servers = variables["groups"].get(self.name, ())[:1] if self.is_of_inventory else ()
+        variables = self.variables
         return (
             variables.get("topology_problem")
             or describe_dropped_words(variables)
-            or check_variables(subject, variables, lambda: self.resolve(OWN_VARIABLES_OPTION))
-            or next((self.describe_misplaced(variables["hostvars"].raw_get(host)) for host in servers), None)
+            or check_variables(f"topology {self.name!r}", variables, self.list_own_variables)
+            or self._describe_misplaced()
         )
 
-    def describe_misplaced(self, of_machine: Mapping[str, Any]) -> str | None:
-        """Return the error message if a machine has ``topology_`` variables that this topology would ignore."""
-        if "topology_strategy" in of_machine:
-            return None  # they belong to a topology of its own
-        layers = (*self.layers, self.variables)
-        misplaced = [
-            name
-            for name in sorted(TOPOLOGY.intersection(of_machine) - {"topology_name", OWN_VARIABLES_OPTION})
-            if not any(
-                name in one and (one[name] is of_machine[name] or one[name] == of_machine[name]) for one in layers
-            )
-        ]
-        names = exclude_user_variables(
-            dict.fromkeys(misplaced, "misplaced"), lambda: self.resolve(OWN_VARIABLES_OPTION)
-        )
+    def list_own_variables(self) -> Any:
+        return self.resolve(OWN_VARIABLES_OPTION)
+
+    def _describe_misplaced(self) -> str | None:
+        places = {name: layer.place for layer in self.misplaced for name in SETTINGS.intersection(layer.values)}
+        found = exclude_user_variables(places, self.list_own_variables)
         problem = (
-            f"{' and '.join(names)}: is set for the host {of_machine['inventory_hostname']}, whose variables do not "
-            "apply to the topology. Set it in the cluster file, in group_vars/topologies, or in the play's vars. "
-            f"If the variable is your own, add it to {OWN_VARIABLES_OPTION}"
+            f"{'; '.join(f'{name}: is set {place}' for name, place in found.items())}, where it does not apply to the "
+            f"topology. Nothing was changed. Move it into the cluster file or into host_vars/{self.name}, or give it "
+            "to the task or the role, or pass it with -e. If the variable is your own, add it to "
+            f"{OWN_VARIABLES_OPTION}"
         )
-        return add_topology_prefix(self.name, problem) if names else None
+        return add_topology_prefix(self.name, problem) if found else None
 
-    def complete_arguments(
-        self, given: Mapping[str, Any], spec: Collection[str], are_defaults: bool = False
-    ) -> dict[str, Any]:
-        """Return the topology's options with those of a task, which are one more layer.
 
-        :param are_defaults: whether the topology's options take precedence over the task's.
-        :raises TopologyError: a template failed.
-        """
-        given = {option: value for option, value in given.items() if value is not None}
-        if self.is_of_inventory:
-            given.pop("topology", None)  # it has only selected the topology
-        layered = [option for option in spec if option in given and f"topology_{option}" in MERGED_VARIABLES]
-        layer = {f"topology_{option}": given.pop(option) for option in layered}
-        if are_defaults:
-            merged = replace(self, variables={**layer, **self.variables}, layers=(layer, *self.layers))
-        else:
-            merged = replace(self, variables={**self.variables, **layer}, layers=(*self.layers, self.variables))
-        options = [option for option in spec if are_defaults or option not in given]
-        try:
-            own = arguments_from_host_variables(self.name, merged.variables, options, merged.resolve)
-        except TopologyError:
-            raise
-        except AnsibleError as error:
-            raise TopologyError(add_topology_prefix(self.name, str(error))) from None
-        arguments = {**given, **own} if are_defaults else {**own, **given}
-        if "driver" not in spec:  # the nodes get the names that the topology's driver uses
-            arguments |= discovery_options_with_defaults({**arguments, **self._options_of_driver()})
-        return self.drop_unused_shared_keys(arguments, {} if are_defaults else layer)
-
-    def drop_unused_shared_keys(self, arguments: Mapping[str, Any], of_task: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the arguments without the unused keys that neither the topology's definition nor the task sets."""
-        if not (arguments.get("policy") or arguments.get("driver_config")):
-            return dict(arguments)
-        definitions = [layer for layer in self.layers if "topology_strategy" in layer]
-        options = {} if "driver_config" in arguments else self._options_of_driver()
-        return without_unused_shared_keys(arguments, options, (*definitions, of_task))
-
-    def _options_of_driver(self) -> dict[str, Any]:
-        options = {}
-        for option in ("driver", "driver_config", "list_nodes_tasks"):
-            with suppress(AnsibleError):  # a discovery needs no cookie
-                options[option] = self.resolve(f"topology_{option}")
-        return options
+def connection_of(variables: Mapping[str, Any], templar: Templar) -> str:
+    """Return the short name of a host's connection plugin."""
+    value = variables.get("ansible_connection", C.config.get_config_value("DEFAULT_TRANSPORT"))
+    return str(templar.template(value)).removeprefix("ansible.builtin.")

@@ -17,7 +17,7 @@ from ansible.template import Templar
 from ...module_utils._config.sources import written_sources
 from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.source_options import TopologyError
-from .find import NAMED_IN_ROLE
+from .caller import Caller, Kind
 
 _HOMES = ("HOME", "ANSIBLE_HOME")
 _OF_STATE = ("SELFHEAL_CLUSTER_MEMORY",)
@@ -32,23 +32,21 @@ _MAX_SCRIPT_BYTES = 1 << 20
 _IS_EVALUATING = ContextVar("is_evaluating_environment", default=False)
 
 
-def environment_for_controller(
-    task: Any, variables: Mapping[str, Any], templar: Templar, is_on_controller: bool
-) -> tuple[dict[str, str], dict[str, str]]:
+def environment_for_controller(caller: Caller, is_on_controller: bool) -> tuple[dict[str, str], dict[str, str]]:
     """Return the variables that apply, and those that are meant for the servers.
 
     :param is_on_controller: whether Ansible would run the task on the controller, or on the topology's host.
     """
-    if not task or _IS_EVALUATING.get():  # the keyword may call our lookup
+    if _IS_EVALUATING.get():  # the keyword may call our lookup
         return {}, {}
-    whole = _evaluate(task.environment, templar)
+    task, templar = caller.task, caller.templar
+    whole = _evaluate(task.environment if task else caller.variables.get("environment"), templar)
     if is_on_controller:
         return whole, {}
-    if NAMED_IN_ROLE in variables:
+    if caller.kind is Kind.ROLE:
         own = dict(whole.items() - _evaluate(task.get_play().environment, templar).items())
-    else:
-        written = task.get_ds() or {}
-        own = _evaluate(written.get("environment"), templar)
+    else:  # a lookup cannot tell its task's environment from its play's
+        own = _evaluate((task.get_ds() or {}).get("environment"), templar) if task else {}
     return own, {name: value for name, value in whole.items() if name not in own}
 
 
@@ -67,7 +65,8 @@ def refuse_other_cluster(topology: str, unused: Mapping[str, str], options: Mapp
     if names := " and ".join(name for name in differing if _is_selecting(name, options, directory)):
         problem = (
             f"the environment of this play's servers sets {names}, which could select another cluster, but the task "
-            "runs on the controller. Nothing was changed. Set the controller's value in the task's own environment"
+            "runs on the controller. Nothing was changed. "
+            "Set the controller's value in the task's own environment, and for a lookup add delegate_to: localhost"
         )
         raise TopologyError(add_topology_prefix(topology, problem))
 

@@ -1,151 +1,225 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The one rule by which the modules, the lookup and the role find their topology."""
+"""The one way in which the modules, the lookup, the role and the playbooks find a topology and its settings."""
 
-from collections.abc import Mapping
-from dataclasses import replace
-from typing import Any, cast
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from typing import Any
 
+from ansible.errors import AnsibleError, AnsibleValueOmittedError
+from ansible.inventory.group import Group
 from ansible.inventory.host import Host
-from ansible.template import Templar
 from ansible.utils.display import Display
+from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ...module_utils._model.names import abbreviate_names
-from ...module_utils._private_api import current_task, hide_messages, inventory_groups, inventory_host
-from .._inventory.cluster_file import DEFINITION, DEFINITION_GROUP_PREFIX, TOPOLOGIES, definition_group_name
+from ...module_utils._private_api import hide_messages
+from .._inventory.cluster_file import (
+    DEFINITION,
+    DEFINITION_GROUP_PREFIX,
+    MERGED_VARIABLES,
+    TOPOLOGIES,
+    definition_group_name,
+)
 from .._inventory.source_options import TopologyError
+from .._inventory.variables import OWN_VARIABLES_OPTION
+from .caller import Caller, Kind, is_reference
 from .definition import TopologyDefinition
-from .layers import recording_layers, without_other_roles
+from .layers import SETTINGS, Layer, Origin, list_inventory_layers, list_layers_of_caller
+from .run_variables import CHANGING_ONE_RUN
 
-ROLE = "selfheal.cluster.converge"
-OWN_TASK = "__converge_own_task"
-"""Marks the role's own calls of a module. Their arguments are only the user's ``module_defaults``."""
-NAMED_IN_ROLE = "__converge_named"
-"""Set while the role works for a topology in a play for other hosts, with the topology's ``name``."""
-_REFERENCE = "{{ lookup('selfheal.cluster.topology_value', variable='%s') }}"
 _NEVER_OF_PLAY = ("topology_name", "ansible_become", "ansible_connection", "ansible_python_interpreter")
-_OF_TASK = ("ansible_play_", "__converge")
+_CALLS = (Origin.CALL, Origin.EXTRA)
 
 
-def find_topology(
-    given: Mapping[str, Any], variables: Mapping[str, Any], templar: Templar, loader: Any
-) -> TopologyDefinition | None:
-    """Return the topology of a task or a lookup, or None if its own options define one, starting with ``strategy``.
+def resolve(caller: Caller, name: Any = None) -> TopologyDefinition:
+    """Return the topology of this name, or else the play host's own, or else the one in ``topology_name``.
 
-    The option ``topology`` selects from the inventory. Without it, the topology is the current host's own, or else the
-    one in the variable ``topology_name``. A machine with the variable ``topology_strategy`` has a topology of its own,
-    for which a name that is not in the inventory only selects the stored state.
+    A machine with the variable ``topology_strategy`` has a topology of its own, for which a name that is not in the
+    inventory only selects the stored state.
 
     :raises TopologyError: there is no such topology.
     """
-    if "strategy" in given and OWN_TASK not in variables:
+    strategy = caller.variables.get("topology_strategy")
+    is_in_hook = is_reference("topology_strategy", strategy)
+    has_own = not is_in_hook and (caller.is_on_topology_host or "topology_strategy" in caller.variables)
+    usual = caller.evaluate("topology_name")
+    if caller.kind is Kind.ROLE:  # a name from module_defaults is only a default
+        name, has_strategy = _find_name_in_call(caller) or (None if has_own or usual else name, False)
+        usual = name if has_strategy else usual
+    if has_own and name in (None, caller.host, usual):
+        found = find_in_inventory(caller, caller.host) if caller.is_on_topology_host else None
+        return found or _define_by_variables(caller, usual)
+    if (name := name or usual) and (found := find_in_inventory(caller, str(name))):
+        return found
+    if has_own and not caller.is_on_topology_host:
+        return _define_by_variables(caller, name)
+    raise TopologyError(_describe_missing(caller, name))
+
+
+def list_topologies(caller: Caller) -> list[str]:
+    groups = caller.inventory.groups
+    stored = (one.vars.get(DEFINITION) for name, one in groups.items() if name.startswith(DEFINITION_GROUP_PREFIX))
+    hosts = groups[TOPOLOGIES].get_hosts() if TOPOLOGIES in groups else ()
+    return list(dict.fromkeys([*(host.name for host in hosts), *(str(one["name"]) for one in stored if one)]))
+
+
+def _find_name_in_call(caller: Caller) -> tuple[str, bool] | None:
+    """Return the role's option ``topology``, and whether the call has its own strategy too.
+
+    Elsewhere a variable of that name is the user's own.
+    """
+    if "topology" not in caller.variables or caller.is_in_our_playbook:
         return None
-    host, known = variables.get("inventory_hostname"), variables.get("groups", {}).get(TOPOLOGIES, ())
-    named = variables.get(NAMED_IN_ROLE)
-    has_own = not named and (host in known or "topology_strategy" in variables)
-    usual = templar.template(named["name"] if named else variables.get("topology_name"))
-    name = None if OWN_TASK in variables and (has_own or usual) else given.get("topology")
-    if not (has_own and name in (None, host, usual)):
-        name = name or usual
-        if name and (found := _find_in_inventory(str(name), variables, templar, loader)):
-            return found
-        if host in known or not has_own:
-            raise TopologyError(_describe_missing(name, variables))
-    task = current_task()
-    with recording_layers(task) as layers:
-        _collect_variables(task, inventory_host(_hostvars(variables), str(host)))
-    kept, variables = without_other_roles(layers, variables, task, usual or host, templar)
-    return TopologyDefinition(str(host), variables, templar, loader, kept, host in known)
-
-
-def find_topology_of_role(variables: Mapping[str, Any], templar: Templar, loader: Any) -> TopologyDefinition:
-    """Return the topology for which the role ``converge`` runs. See :func:`find_topology`."""
-    return cast(TopologyDefinition, find_topology({}, {**variables, OWN_TASK: True}, templar, loader))
-
-
-def reference_to(variable: str) -> str:
-    """Return the template with which the role reads one of its topology's variables on another host."""
-    return _REFERENCE % variable
-
-
-def is_reference(variable: str, value: Any) -> bool:
-    return isinstance(value, str) and value == reference_to(variable)
-
-
-def _find_in_inventory(
-    name: str, variables: Mapping[str, Any], templar: Templar, loader: Any
-) -> TopologyDefinition | None:
-    """Return a topology with the variables that a task delegated to it would get, so none of the play's host."""
-    has_host = name in variables.get("groups", {}).get(TOPOLOGIES, ())
-    if not (has_host or definition_group_name(name) in variables.get("groups", {})):
-        return None
-    hostvars, task = _hostvars(variables), current_task()
-    host = inventory_host(hostvars, name) if has_host else _create_host(name, hostvars)
-    if not (has_host or host):
-        return None
-    with recording_layers(task) as layers:
-        own = hostvars.raw_get(name) if has_host else task.get_variable_manager().get_vars(host=host)
-        in_play = _collect_variables(task, host)
-    layers[:] = [{key: value for key, value in one.items() if not is_reference(key, value)} for one in layers]
-    found = {
-        **({"ansible_connection": task.get_play().connection} if task else {}),
-        **own,
-        **{key: one for key, one in in_play.items() if not (key.startswith(_NEVER_OF_PLAY) or is_reference(key, one))},
-        **{key: variables[key] for key in variables if key.startswith(_OF_TASK)},
-        "hostvars": hostvars,
-        # These are the topologies among which the names in converge_remove are looked up.
-        "ansible_play_hosts_all": [name] if NAMED_IN_ROLE in variables else _list_topologies(variables),
+    call = {
+        key: one
+        for layer in list_layers_of_caller(caller, ())
+        if layer.origin is Origin.CALL
+        for key, one in layer.values.items()
     }
-    kept, values = without_other_roles(layers, found, task, name, templar)
-    templar = templar.copy_with_new_env(available_variables=dict(values))
-    topology = TopologyDefinition(name, values, templar, loader, kept, stand_in=None if has_host else host)
-    if NAMED_IN_ROLE not in variables and (problem := replace(topology, layers=layers).describe_misplaced(variables)):
-        raise TopologyError(problem)
-    return topology
+    name = None if "topology_name" in call else caller.templar.template(call.get("topology"))
+    return (name, "topology_strategy" in call) if name and isinstance(name, str) else None
 
 
-def _create_host(name: str, hostvars: Any) -> Host | None:
-    """Return a host that is in no inventory, for a topology that the inventory holds only as data."""
-    groups = inventory_groups(hostvars)
-    definition = groups[definition_group_name(name)].vars.get(DEFINITION, {}) if groups else {}
-    if definition.get("name") != name:
+def _define_by_variables(caller: Caller, name: Any) -> TopologyDefinition:
+    """Return the topology that the variables of one of the user's machines define."""
+    host = caller.inventory.get_host(caller.host) or Host(caller.host or "localhost")
+    layers = list_layers_of_caller(caller, list_inventory_layers(caller, host))
+    own = [one for one in layers if one.origin is not Origin.ROLE or not _names_other(caller, one, name or host.name)]
+    return TopologyDefinition.of(caller, caller.host, {**caller.variables, "topology_name": name}, own)
+
+
+def find_in_inventory(caller: Caller, name: str) -> TopologyDefinition | None:
+    """Return the inventory's topology of this name, if it has one."""
+    listed = caller.inventory.hosts.get(name)
+    if not (host := _find_host(caller, name, listed)):
         return None
-    if name in hostvars:
+    is_own = name == caller.host
+    of_topology = list_inventory_layers(caller, host)
+    layers = list_layers_of_caller(caller, [*of_topology, *_list_layers_of_machine(caller, name, of_topology)])
+    layers = _without_other_topologies(caller, layers, name)
+    if is_own and host is listed:
+        variables = dict(caller.variables)
+    else:
+        variables = _collect_variables(caller, host)
+        layers = layers if is_own else _evaluate_call(caller, layers)
+    # A topology that the user has written as a host takes its variables as any host does.
+    is_of_file = "topology_file" in host.vars
+    refused = (Origin.ROLE, Origin.PLAY, Origin.HOST) if is_of_file else () if is_own else (Origin.HOST,)
+    used, misplaced = ([one for one in layers if (one.origin in refused) == wanted] for wanted in (False, True))
+    return TopologyDefinition.of(caller, name, variables, used, host, misplaced)
+
+
+def _find_host(caller: Caller, name: str, listed: Host | None) -> Host | None:
+    """Return the topology's host. Unless the inventory's has exactly its variables, it is a host in no inventory."""
+    groups = caller.inventory.groups
+    is_topology = listed and any(group.name == TOPOLOGIES for group in listed.get_groups())
+    group = groups.get(definition_group_name(name))
+    stored = (listed and listed.vars.get(DEFINITION)) or (group and group.vars.get(DEFINITION)) or {}
+    if stored.get("name") != name:
+        return listed if is_topology else None
+    if listed and not is_topology:
         raise TopologyError(f"topology {name!r}: the inventory has a host with the same name. Rename one of them")
     host = Host(name)
-    host.vars = dict(definition["variables"])
-    host.add_group(groups.get(TOPOLOGIES) or groups["all"])
+    host.vars = {**stored["variables"], **(listed.vars if listed and "groups" not in stored else {})}
+    parents = [groups[one] for one in stored["groups"]] if "groups" in stored else listed.get_groups() if listed else []
+    topologies = groups.get(TOPOLOGIES) or Group(TOPOLOGIES)
+    for one in (groups["all"], topologies, *parents):
+        host.add_group(one)
+    sources = caller.variables.get("ansible_inventory_sources") or ()
+    for entity in (host,) if TOPOLOGIES in groups else (topologies, host):  # for vars plugins that run at the start
+        entity.vars |= get_vars_from_inventory_sources(caller.loader, sources, [entity], "inventory")
     return host
 
 
-def _collect_variables(task: Any, host: Host | None) -> dict[str, Any]:
-    if not (task and host):
-        return {}
-    with hide_messages(Display()):  # the name of a file in vars_files may need a server's facts
-        return dict(task.get_variable_manager().get_vars(play=task.get_play(), host=host, task=task))
+def _list_layers_of_machine(caller: Caller, name: str, of_topology: Sequence[Layer]) -> list[Layer]:
+    """Return the inventory's variables that the topology lacks, of the play's host or of its namesake group's."""
+    if caller.host != name:
+        host = caller.inventory.get_host(caller.host) if not SETTINGS.isdisjoint(caller.variables) else None
+    else:
+        group = caller.inventory.groups.get(name)
+        host = next(iter(group.get_hosts()), None) if group else None
+    shared = {one.place for one in of_topology}
+    return [one for one in list_inventory_layers(caller, host, Origin.HOST) if one.place not in shared] if host else []
 
 
-def _hostvars(variables: Mapping[str, Any]) -> Any:
-    """Return ``hostvars``, which a template lacks if it is itself evaluated through ``hostvars``."""
-    task = None if "hostvars" in variables else current_task()
-    return (task.get_variable_manager().get_vars() if task else variables).get("hostvars")
+def _without_other_topologies(caller: Caller, layers: Sequence[Layer], name: str) -> list[Layer]:
+    """Leave out the variables of a role, a call, a play or a host that is about another topology."""
+
+    def is_about_other(layer: Layer) -> bool:
+        if layer.origin in (Origin.INVENTORY, Origin.EXTRA) or SETTINGS.isdisjoint(layer.values):
+            return False
+        if layer.origin in (Origin.PLAY, Origin.HOST):
+            same = [one for one in layers if one.origin is layer.origin]
+            layer = layer._replace(owner={key: value for one in same for key, value in one.values.items()})
+        if name == caller.host and layer.origin in (Origin.PLAY, Origin.CALL):
+            return False
+        is_other_host = layer.origin is Origin.HOST and name != caller.host and caller.is_on_topology_host
+        return (
+            is_other_host or "topology_strategy" in (layer.owner or layer.values) or _names_other(caller, layer, name)
+        )
+
+    return [one for one in layers if not is_about_other(one)]
 
 
-def _list_topologies(variables: Mapping[str, Any]) -> list[str]:
-    groups = variables.get("groups", {})
-    names = [name for name in groups if name.startswith(DEFINITION_GROUP_PREFIX)]
-    stored = inventory_groups(_hostvars(variables)) if names else {}
-    definitions = (stored[name].vars.get(DEFINITION) for name in names if stored)
-    return [*groups.get(TOPOLOGIES, ()), *(str(one["name"]) for one in definitions if one)]
+def _names_other(caller: Caller, layer: Layer, name: Any) -> bool:
+    owner = layer.owner or layer.values
+    with suppress(AnsibleError):
+        named = owner.get("topology_name") or (owner.get("topology") if layer.origin is Origin.CALL else None)
+        other = caller.templar.template(named)
+        return bool(other and other != name and ("topology_name" in owner or other in list_topologies(caller)))
+    return False
 
 
-def _describe_missing(name: Any, variables: Mapping[str, Any]) -> str:
-    option, own = ("topology_name", "topology_strategy") if OWN_TASK in variables else ("topology", "strategy")
+def _collect_variables(caller: Caller, host: Host) -> dict[str, Any]:
+    """Return the variables that a task delegated to the topology would get, so none of the play's host."""
+    own, task = caller.variable_manager.get_vars(host=host), caller.task
+    if task:
+        with hide_messages(Display()):  # the name of a file in vars_files may need a server's facts
+            in_play = caller.variable_manager.get_vars(play=task.get_play(), host=host, task=task)
+    else:  # a role's default must not override the topology's variable, and only such a variable can be one
+        of_host = caller.variable_manager.get_vars(host=caller.inventory.get_host(caller.host or "localhost"))
+        in_play = {key: one for key, one in caller.variables_of_play.items() if key in of_host or key not in own}
+        in_play.pop(caller.variables.get("ansible_loop_var"), None)
+    of_run = () if caller.is_on_topology_host and caller.host != host.name else CHANGING_ONE_RUN
+    facts = caller.variables.get("ansible_facts", ())  # a server must not name a member to remove
+    return {
+        "ansible_connection": task.get_play().connection if task else "local",
+        **own,
+        **{key: one for key, one in in_play.items() if not (key.startswith(_NEVER_OF_PLAY) or is_reference(key, one))},
+        **_evaluate(caller, caller.variables, (key for key in of_run if key not in facts)),
+        **{
+            key: one for key, one in caller.variables.items() if key.startswith(("ansible_play_", OWN_VARIABLES_OPTION))
+        },
+    }
+
+
+def _evaluate_call(caller: Caller, layers: Sequence[Layer]) -> list[Layer]:
+    """Evaluate the call's settings with the caller's variables. A value that a later layer replaces is dropped."""
+    evaluated, seen = [], set[str]()
+    for layer in reversed(layers):
+        is_call = layer.origin in _CALLS
+        names = SETTINGS.intersection(layer.values) - seen if is_call else ()
+        evaluated.append(layer._replace(values=_evaluate(caller, layer.values, names)) if is_call else layer)
+        seen.update(name for name in names if name not in MERGED_VARIABLES)
+    return evaluated[::-1]
+
+
+def _evaluate(caller: Caller, values: Mapping[str, Any], names: Iterable[str]) -> dict[str, Any]:
+    evaluated = {}
+    for name in filter(values.__contains__, names):
+        with suppress(AnsibleValueOmittedError):
+            evaluated[name] = caller.templar.template(values[name])
+    return evaluated
+
+
+def _describe_missing(caller: Caller, name: Any) -> str:
+    option, own = ("topology_name", "topology_strategy") if caller.kind is Kind.ROLE else ("topology", "strategy")
     problem = (
         f"topology {str(name)!r}: the inventory has no such topology" if name else f"{option} or {own} is required"
     )
-    known = _list_topologies(variables)
+    known = list_topologies(caller)
     advice = (
         f"The inventory has {abbreviate_names(known)}"
         if known

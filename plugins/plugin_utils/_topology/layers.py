@@ -1,76 +1,157 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Merges ``policy`` and ``driver_config`` by key from every place that sets them. Ansible would keep only one place."""
+"""Reads each place that sets a ``topology_`` variable on its own, because Ansible keeps only the last place's value."""
 
 import os
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
-from typing import Any
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from enum import Enum, auto
+from functools import lru_cache
+from typing import Any, NamedTuple
 
 from ansible import context
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
+from ansible.inventory.helpers import sort_groups
+from ansible.inventory.host import Host
 from ansible.module_utils.common.validation import check_type_dict, check_type_list
 from ansible.parsing.splitter import parse_kv
-from ansible.template import Templar
+from ansible.vars.manager import preprocess_vars
+from ansible.vars.plugins import get_vars_from_path
 
-from ...module_utils._private_api import observe_variable_layers, task_and_parents
+from ...module_utils._private_api import task_and_parents, variables_set_by_tasks
 from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES
-from .._inventory.variables import TOPOLOGY
+from .._inventory.other_inventories import list_directories, read_variable_files
+from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY
+from .caller import Caller, is_reference, is_same
 
-type Layers = Sequence[Mapping[str, Any]]
-"""The dictionaries of variables that set a ``topology_`` variable, from the lowest precedence to the highest."""
-
-
-@contextmanager
-def recording_layers(task: Any) -> Generator[list[Mapping[str, Any]]]:
-    """Yield a list that gets the layers of the variables which Ansible collects for a task during the block."""
-    layers: list[Mapping[str, Any]] = []
-
-    def record(variables: Mapping[str, Any]) -> None:
-        hidden = variables.get(HIDDEN_LAYERS, {})
-        layers[:0] = hidden.get("of_groups", ())
-        layers.extend(one for one in (*hidden.get("of_host", ()), variables) if not TOPOLOGY.isdisjoint(one))
-
-    with observe_variable_layers(record):
-        yield layers
-    if task:  # Ansible has combined these earlier, or in another way
-        for one in reversed(list(task_and_parents(task))):
-            record(one.vars)
-        for variables in _extra_variables(task):
-            record(variables)
+SETTINGS = TOPOLOGY - {"topology_name", OWN_VARIABLES_OPTION}
+"""The variables that configure a topology. The other two may be set anywhere."""
 
 
-def without_other_roles(
-    layers: Layers, variables: Mapping[str, Any], task: Any, name: Any, templar: Templar
-) -> tuple[Layers, Mapping[str, Any]]:
-    """Leave out what the play's roles set for other topologies. Ansible shows a role's variables to the whole play."""
-    foreign = set()
-    for role in task.get_play().roles if task else ():
-        own = {**role.get_default_vars(), **role.get_vars()}
-        with suppress(AnsibleError):
-            if templar.template(own.get("topology_name")) not in (None, name):
-                foreign |= {
-                    id(one[key]) for one in (role.get_default_vars(), own) for key in MERGED_VARIABLES if key in one
-                }
-    if not foreign:
-        return layers, variables
-    *kept, final = (
-        {key: value for key, value in one.items() if key not in MERGED_VARIABLES or id(value) not in foreign}
-        for one in (*layers, variables)
+class Origin(Enum):
+    INVENTORY = auto()
+    """The cluster file, and the inventory's variables for the topology."""
+    CALL = auto()
+    """The parameters and ``vars`` of the task, and of the roles, includes and blocks around it."""
+    EXTRA = auto()
+    """One ``--extra-vars``."""
+    ROLE = auto()
+    """The defaults and the ``vars`` directory of a role."""
+    PLAY = auto()
+    HOST = auto()
+    """The variables of the play's host, from the inventory or from earlier tasks."""
+
+
+class Layer(NamedTuple):
+    """The variables that one place sets. ``place`` says where, as in "for the group web".
+
+    ``owner``: the variables that say which topology the place is about, if it has more than these.
+    """
+
+    origin: Origin
+    place: str
+    values: Mapping[str, Any]
+    owner: Mapping[str, Any] | None = None
+
+
+OF_ALL = "for the group all"
+
+
+def list_inventory_layers(caller: Caller, host: Host, origin: Origin = Origin.INVENTORY) -> list[Layer]:
+    """Return the inventory's variables for a host, from the lowest precedence to the highest."""
+    groups = [caller.inventory.groups["all"], *sort_groups([one for one in host.get_groups() if one.name != "all"])]
+    directories = list_directories(
+        [*(caller.variables.get("ansible_inventory_sources") or ()), caller.loader.get_basedir()]
     )
-    return kept, {**{key: one[key] for one in kept for key in MERGED_VARIABLES if key in one}, **final}
+    hidden = host.vars.get(HIDDEN_LAYERS, {})
+
+    def read_files(entity: Any) -> Iterator[Mapping[str, Any]]:
+        for directory in directories:
+            combined = get_vars_from_path(caller.loader, directory, [entity], "task")
+            if any(name in combined or name in entity.vars for name in MERGED_VARIABLES):
+                yield from read_variable_files(caller.loader, [directory], entity)
+            yield combined
+
+    of_groups = [*((one, one.vars) for one in groups), *((one, each) for one in groups for each in read_files(one))]
+    of_host = (*hidden.get("of_host", ()), host.vars, *read_files(host))
+    return [
+        *(Layer(origin, OF_ALL, values) for values in hidden.get("of_groups", ())),
+        *(Layer(origin, f"for the group {group.name}", values) for group, values in of_groups if values),
+        *(Layer(origin, f"for the host {host.name}", values) for values in of_host if values),
+    ]
 
 
-def _extra_variables(task: Any) -> Iterator[Mapping[str, Any]]:
-    """Yield the variables of each ``--extra-vars``, if one may have replaced another's dictionary."""
-    given, loader = context.CLIARGS.get("extra_vars") or (), task.get_loader()
-    if len(given) > 1 and not task.get_variable_manager().extra_vars.keys().isdisjoint(MERGED_VARIABLES):
+def list_layers_of_caller(caller: Caller, of_inventory: Sequence[Layer]) -> list[Layer]:
+    """Return the layers of a caller's variables in Ansible's order of precedence, with these for the inventory."""
+    task, of_host = caller.task, f"for the host {caller.host}"
+    if TOPOLOGY.isdisjoint(caller.variables) and not task:
+        return list(of_inventory)
+    defaults, of_play, of_task, of_roles = _list_layers_of_task(caller) if task else ([], [], [], [])
+    of_tasks = variables_set_by_tasks(caller.variable_manager, caller.host)
+    layers = [
+        *defaults,
+        *of_inventory,
+        *of_play,
+        *of_task,
+        *(Layer(Origin.HOST, f"{of_host} by set_fact or include_vars", one) for one in of_tasks),
+        *of_roles,
+        *(Layer(Origin.EXTRA, "with -e", one) for one in _list_extra_variables(caller.variable_manager, caller.loader)),
+    ]
+    rest = {
+        name: caller.variables[name]
+        for name in SETTINGS.intersection(caller.variables)
+        if not any(name in one.values and is_same(one.values[name], caller.variables[name]) for one in layers[::-1])
+    }
+    return [
+        one._replace(values={name: value for name, value in one.values.items() if not is_reference(name, value)})
+        if one.origin in (Origin.CALL, Origin.HOST)
+        else one
+        for one in (*layers, Layer(Origin.HOST, of_host, rest))
+    ]
+
+
+def _list_layers_of_task(caller: Caller) -> tuple[list[Layer], list[Layer], list[Layer], list[Layer]]:
+    """Return the layers of role defaults, of the play, of the task's ``vars``, and of parameters."""
+    task, play = caller.task, caller.task.get_play()
+    around, chain = list(task_and_parents(task))[::-1], task.get_dep_chain() or []
+    defaults, of_play = [], [Layer(Origin.PLAY, "in the vars of the play or of import_playbook", play.get_vars())]
+    of_play += (Layer(Origin.PLAY, "in the play's vars_files", one) for one in _read_vars_files(caller, play))
+    for role in (*(one for one in play.get_roles() if one.public), *chain):
+        owner = {**role.get_default_vars(), **role.get_vars()}
+        place = f"in the role {role.get_name()}"
+        defaults.append(Layer(Origin.ROLE, place, role.get_default_vars(), owner))
+        of_play.append(Layer(Origin.ROLE, place, role.get_vars(only_exports=True), owner))
+    of_task = [Layer(Origin.CALL, "", role.vars, role.get_vars()) for role in chain]
+    of_task += (Layer(Origin.CALL, "", one.vars) for one in around)
+    parameters = [Layer(Origin.CALL, "", role.get_role_params(), role.get_vars()) for role in chain]
+    parameters += (Layer(Origin.CALL, "", one.vars) for one in around if not getattr(one, "statically_loaded", True))
+    return defaults, of_play, of_task, parameters
+
+
+def _read_vars_files(caller: Caller, play: Any) -> Iterator[Mapping[str, Any]]:
+    for entry in () if SETTINGS.isdisjoint(caller.variables) else play.get_vars_files():
+        for name in entry if isinstance(entry, list) else [entry]:  # the first file of a list that exists
+            with suppress(AnsibleError):
+                path = caller.loader.path_dwim_relative_stack(
+                    play.get_search_path(), "vars", caller.templar.template(name)
+                )
+                data = caller.loader.load_from_file(path, cache="vaulted", unsafe=True, trusted_as_template=True)
+                yield from preprocess_vars(data) or ()
+                break
+
+
+@lru_cache(maxsize=1)
+def _list_extra_variables(manager: Any, loader: Any) -> list[Mapping[str, Any]]:
+    """Return the variables of each ``--extra-vars``, if one may have replaced another's dictionary."""
+    given, layers = context.CLIARGS.get("extra_vars") or (), []
+    if len(given) > 1 and not manager.extra_vars.keys().isdisjoint(MERGED_VARIABLES):
         for text in filter(None, given):
             if not text.startswith("@"):
-                yield loader.load(text) if text.startswith("{") else parse_kv(text)
+                layers.append(loader.load(text) if text.startswith("{") else parse_kv(text))
             elif os.path.isfile(path := os.path.expanduser(text[1:])):  # a pipe cannot be read again
-                yield loader.load_from_file(os.path.abspath(path), trusted_as_template=True)
+                layers.append(loader.load_from_file(os.path.abspath(path), trusted_as_template=True))
+    return [*layers, manager.extra_vars]
 
 
 def merge_by_key(values: Sequence[Any], is_policy: bool, evaluate: Callable[[Any], Any]) -> Any:

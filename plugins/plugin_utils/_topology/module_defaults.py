@@ -27,16 +27,22 @@ OPTIONS_OF_GROUP = frozenset(
 """The options that users can give to any module of the action group."""
 
 
-def with_module_defaults(task: Any, templar: Templar, module: str, spec: Collection[str]) -> dict[str, Any]:
+def read_module_defaults(task: Any, templar: Templar, module: str) -> dict[str, Any]:
+    """Return the arguments that Ansible would give to a module which this task calls in its stead."""
+    written = {option: value for one in _list_defaults(task, templar, module) for option, value in one.items()}
+    return dict(templar.template(written)) if written else {}
+
+
+def with_module_defaults(
+    given: Mapping[str, Any], task: Any, templar: Templar, module: str, spec: Collection[str]
+) -> dict[str, Any]:
     """Return the task's arguments, without those defaults of the action group that only other modules take.
 
     ``policy`` and ``driver_config`` get the keys of all defaults, which Ansible has replaced as a whole.
     """
-    entries = task.module_defaults or ()
-    defaults = [one[key] for key in (_GROUP, module) for one in entries if key in one]
-    defaults = [one if isinstance(one, Mapping) else templar.template(one) for one in defaults]
-    arguments = dict(task.args)
-    for option, value in task.args.items():
+    defaults = _list_defaults(task, templar, module)
+    arguments = dict(given)
+    for option, value in given.items():
         written = [one[option] for one in defaults if option in one]
         if option in spec and written and f"topology_{option}" in MERGED_VARIABLES:
             arguments[option] = merge_by_key([*written, value], option == "policy", templar.template)
@@ -45,3 +51,8 @@ def with_module_defaults(task: Any, templar: Templar, module: str, spec: Collect
                 if templar.template(written[-1]) == value:
                     del arguments[option]
     return arguments
+
+
+def _list_defaults(task: Any, templar: Templar, module: str) -> list[Mapping[str, Any]]:
+    found = [one[key] for key in (_GROUP, module) for one in task.module_defaults or () if key in one]
+    return [one if isinstance(one, Mapping) else templar.template(one) for one in found]

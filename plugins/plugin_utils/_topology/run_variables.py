@@ -4,7 +4,7 @@
 """Reads the variables that change one run of a topology, such as ``converge_remove``."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -27,16 +27,14 @@ ALSO_FAIL_ON = "converge_also_fail_on"
 """The values to add to every topology's ``fail_on``."""
 DEFAULT_MEMORY = "converge_default_memory"
 """The value of ``memory`` for topologies that do not set it."""
+CHANGING_ONE_RUN = (*RUN_VARIABLES.values(), ALSO_FAIL_ON, DEFAULT_MEMORY)
 
 
-def names_to_remove(host: str, variables: Mapping[str, Any], value: Any) -> Any:
-    """Return the part of ``converge_remove`` that applies to the topology of this host.
+def names_to_remove(host: str, hosts: Sequence[str], value: Any) -> Any:
+    """Return the part of ``converge_remove`` that applies to one of these topologies.
 
     :raises AnsibleError: a key names an unknown topology, or a list could apply to several topologies.
     """
-    if variables.get("__converge_follows_hook") and not variables["__converge_earlier"].get("msg"):
-        return []  # the members are gone, and the member that the hook has started may have one of their names
-    hosts = list(variables.get("ansible_play_hosts_all") or [host])
     if isinstance(value, Mapping):
         for name, names in value.items():
             if names and name not in hosts:

@@ -16,7 +16,7 @@ from ...module_utils._config.values import split_list_items
 from ...module_utils._model.errors import OptionError
 from ...module_utils._model.names import abbreviate_names
 from .._inventory.cluster_file import host_name
-from .._inventory.machines import all_hosts, describe_machines
+from .._inventory.machines import describe_machines
 from .._inventory.raw_text import is_cluster_file
 from .hook_variables import name_place_for_inventory
 
@@ -34,7 +34,7 @@ def describe_user_hosts(variables: Mapping[str, Any], templar: Templar) -> dict[
     """
     groups, chosen = variables["groups"], resolve_list("rolling_hosts", variables, templar)
     hosts = [host for name in chosen or ["all"] for host in groups.get(name, [name])]
-    if unknown := set(hosts).difference(all_hosts(variables)):
+    if unknown := set(hosts).difference(variables["groups"]["all"]):
         raise OptionError("rolling_hosts", f"the inventory has no group or host {abbreviate_names(unknown)}")
     return describe_machines(hosts, variables, templar)
 
@@ -54,7 +54,7 @@ def may_be_new_host(host: str, address: str, variables: Mapping[str, Any], templ
     """Whether the run has an inventory of the user's, in which this host is missing or has another address."""
     if all(map(is_cluster_file, variables.get("ansible_inventory_sources", ()))):
         return False
-    known = describe_machines({host}.intersection(all_hosts(variables)), variables, templar)
+    known = describe_machines({host}.intersection(variables["groups"]["all"]), variables, templar)
     return address not in known.get(host, ())
 
 

@@ -11,8 +11,10 @@ argument_specs:
     description:
       - Connects missing nodes to a cluster and prunes members that no longer belong. Most variables are options of
         M(selfheal.cluster.membership) with the prefix C(topology_). That module documents their values and defaults.
-      - In a play for any hosts, give the name of a cluster file's topology in O(topology_name). The role and its hooks
-        then run once for each batch, on the controller. A play for the group C(topologies) needs no name.
+      - In a play for any hosts, give the name of a cluster file's topology in O(topology). The role and its hooks then
+        run once for each batch, on the controller.
+      - To change that topology's settings for one call, give the variables as parameters or C(vars) of the role or of
+        its include, or with C(-e). They are refused anywhere else in a play.
       - Without a cluster file (P(selfheal.cluster.nodes#inventory)), set O(topology_strategy) and the other variables
         yourself. The role then runs on the play's host.
       - The role sets the variable C(converge_result) to the result of the module, even if the role fails.
@@ -24,18 +26,25 @@ argument_specs:
         hosts: web
         roles:
           - role: selfheal.cluster.converge
-            topology_name: chat
+            topology: chat
             topology_wait_timeout: 2m
 
-      - name: Heal the topologies of a cluster file, which is given with -i
-        hosts: topologies
+      - name: Heal the topology chat of a cluster file, which is given with -i
+        hosts: localhost
         gather_facts: false
         roles:
-          - selfheal.cluster.converge
+          - role: selfheal.cluster.converge
+            topology: chat
     options: &options
+      topology:
+        description:
+          - The name of the topology, as in the modules. It counts only as a parameter or in the C(vars) of the role, so
+            that your other variables of this name have no effect.
+        type: raw
+        version_added: 3.0.0
       topology_name:
         description:
-          - The name of the topology. With O(topology_strategy), the default is the name of the host.
+          - The name of the topology, from a variable in any place. With O(topology_strategy), the default is the name of the host.
           - The name selects the stored state. Use the name that your schedule uses for this cluster, or the role does
             not wait for the schedule's lock.
         type: str

@@ -7,7 +7,3 @@ report_metrics: ""
 report_title: Clusters
 report_refresh: 0
 report_mode: "0644"
-report_results: >-
-  {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, 'converge_result') | map('default', {}))) }}
-report_failures: >-
-  {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, 'converge_failure') | map('default', ''))) }}

@@ -4,8 +4,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Write the page and the metrics
   selfheal.cluster.report_files:
-    results: "{{ report_results }}"
-    failures: "{{ report_failures }}"
+    results: "{{ report_results | default(omit) }}"
+    failures: "{{ report_failures | default(omit) }}"
     page: "{{ report_page | default(omit if report_metrics else undef(hint='report_page or report_metrics is required'), true) }}"
     metrics: "{{ report_metrics | default(omit, true) }}"
     title: "{{ report_title }}"

@@ -5,10 +5,10 @@
 - name: Handle the event
   # The role's ignore_errors must not make a failed hook count as a delivery.
   ignore_errors: false
-  timeout: "{{ __converge_event_timeout }}"
+  timeout: "{{ __converge.event_timeout }}"
   block:
     - name: Run the hook on_event
-      ansible.builtin.include_tasks: "{{ __converge_files.on_event }}"
+      ansible.builtin.include_tasks: "{{ __converge.includes.on_event }}"
       vars:
         converge_event: "{{ __converge_delivery.event }}"
       when: __converge_delivery.event is defined
@@ -16,7 +16,7 @@
     # In the user's own play, this would also run the handlers that wait for the end of the play.
     - name: Run the handlers of the hook's roles
       ansible.builtin.meta: flush_handlers
-      when: __playbook_step is defined
+      when: __converge.is_in_playbook
 
   rescue:
     - name: Keep the event for the next run
@@ -31,11 +31,11 @@
     delivered: "{{ '' if __converge_delivery.event.id in __converge_undelivered else __converge_delivery.event.id }}"
     failed: "{{ __converge_undelivered | list }}"
     only_trouble: "{{ __converge_only_trouble }}"
-    event_timeout: "{{ __converge_event_timeout | string }}"
+    event_timeout: "{{ __converge.event_timeout | string }}"
   register: __converge_delivery
   when: __converge_delivery.event is defined
 
 - name: Fail because the hook failed
   ansible.builtin.fail:
-    msg: "topology '{{ __converge_name }}': {{ __converge_undelivered.values() | unique | join('. ') }}. A later run repeats the event"
+    msg: "topology '{{ __converge.name }}': {{ __converge_undelivered.values() | unique | join('. ') }}. A later run repeats the event"
   when: __converge_undelivered | length > 0 and __converge_delivery.event is not defined and not __converge_only_trouble

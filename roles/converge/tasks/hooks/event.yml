@@ -7,7 +7,7 @@
   ignore_errors: false
   block:
     - name: Run the hook for the event
-      ansible.builtin.include_tasks: "{{ __converge_files[__converge_hook_options[converge_event.event]] }}"
+      ansible.builtin.include_tasks: "{{ __converge.includes[__converge_hook_options[converge_event.event]] }}"
 
   rescue:
     - name: Record that the hook failed

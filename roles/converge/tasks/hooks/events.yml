@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Find the hosts of the events
-  selfheal.cluster.playbook_step:
-    step: begin_hooks
+  selfheal.cluster.role_step:
+    step: hooks
     data: "{{ __converge_events }}"
   register: __converge_hooks
 
@@ -20,10 +20,10 @@
     label: "{{ converge_event.event }} {{ converge_event.node or converge_event.after }}"
 
 - name: Record that the hooks have run
-  selfheal.cluster.playbook_step:
-    step: end_hooks
+  selfheal.cluster.role_step:
+    step: hooks
 
 - name: Fail if a hook failed
   ansible.builtin.fail:
-    msg: "topology '{{ __converge_name }}': {{ __converge_failed | join('; ') }}. All other hooks ran. The result is in converge_result."
+    msg: "topology '{{ __converge.name }}': {{ __converge_failed | join('; ') }}. All other hooks ran. The result is in converge_result."
   when: __converge_failed | length > 0

@@ -5,7 +5,7 @@
 - name: Take the first event
   selfheal.cluster.event_queue:
     step: next
-    event_timeout: "{{ __converge_event_timeout | string }}"
+    event_timeout: "{{ __converge.event_timeout | string }}"
     failed_early: "{{ converge_result.waiting_events is not defined }}"
     only_trouble: "{{ __converge_only_trouble }}"
   register: __converge_delivery

@@ -25,15 +25,15 @@
   when: __converge_has_backlog and not converge_result.changed
 
 - name: Find the hosts of the members that were added
-  selfheal.cluster.playbook_step:
-    step: begin_hooks
+  selfheal.cluster.role_step:
+    step: hooks
     data: "{{ __converge_awaiting }}"
   register: __converge_starting
 
 - name: Call the hook once for each member
   block:
     - name: Start each member that was added
-      ansible.builtin.include_tasks: "{{ __converge_files.on_awaiting_start }}"
+      ansible.builtin.include_tasks: "{{ __converge.includes.on_awaiting_start }}"
       loop: "{{ __converge_starting.events }}"
       loop_control:
         loop_var: converge_event
@@ -41,33 +41,34 @@
 
   always:
     - name: Record that the hook has run
-      selfheal.cluster.playbook_step:
-        step: end_hooks
+      selfheal.cluster.role_step:
+        step: hooks
 
 - name: Wait until the members have started
-  selfheal.cluster.membership_info:
-  register: __converge_poll
-  vars:
-    __converge_own_task: true
+  selfheal.cluster.role_step:
+    step: call
+    module: membership_info
+    into: __converge_poll
+  register: __converge_attempt
   until: >-
-    __converge_poll.attempts | default(1) >= __converge_start_polls | int
+    __converge_attempt.attempts | default(1) >= __converge_start_polls | int
     or __converge_poll.table.members | default([]) | selectattr('state', 'eq', 'unstarted')
        | selectattr('name', 'in', __converge_starting.events | map(attribute='node')) | length == 0
   retries: "{{ __converge_start_polls }}"
   delay: 3
-  # The next run reports what is wrong.
-  failed_when: false
-  ignore_unreachable: true
-  when: __converge_start_timeout > 0
+  when: __converge.start_timeout > 0
 
 - name: Keep the changes so far
   ansible.builtin.set_fact:
     __converge_earlier: "{{ converge_result }}"
 
 - name: Converge the topology again
-  ansible.builtin.include_tasks: "{{ 'for_playbooks' if __playbook_step is defined else 'driver' }}/converge.yml"
-  vars:
-    __converge_follows_hook: true
+  selfheal.cluster.role_step:
+    step: call
+    module: membership
+    into: converge_result
+    # The removed members are gone, and the member that the hook has started may have one of their names.
+    data: "{{ {} if __converge_earlier.msg | default('') else {'remove': []} }}"
 
 - name: Add the earlier changes to the result
   ansible.builtin.set_fact:
@@ -80,16 +81,21 @@
          }) }}
     __converge_starts: "{{ __converge_starts | default(0) | int + 1 }}"
 
+- name: Fail because the run has failed
+  selfheal.cluster.role_step:
+    step: fail
+  when: __converge_must_fail
+
 - name: Fail if a member did not start
   ansible.builtin.fail:
     msg: >-
-      topology '{{ __converge_name }}': {{ __converge_not_started[0].node }} did not start, although the hook on_awaiting_start has run.
-      Check the server's log on {{ __converge_not_started[0].host }}. If it needs more than {{ __converge_start_timeout }} s, raise start_timeout.
+      topology '{{ __converge.name }}': {{ __converge_not_started[0].node }} did not start, although the hook on_awaiting_start has run.
+      Check the server's log on {{ __converge_not_started[0].host }}. If it needs more than {{ '%g' | format(__converge.start_timeout) }} s, raise start_timeout.
       The next run calls the hook again
-  when: __converge_not_started | length > 0 and __converge_start_timeout > 0
+  when: __converge_not_started | length > 0 and __converge.start_timeout > 0
 
 - name: Start the next member
   ansible.builtin.include_tasks: hooks/start_members.yml
   when:
     - __converge_awaiting | length > 0 and __converge_not_started | length == 0
-    - __converge_starts | int < topology_max_rounds | default(5, true) | int
+    - __converge_starts | int < __converge.max_rounds

@@ -2,32 +2,30 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Fail if the topology is invalid
-  ansible.builtin.fail:
-    msg: "{{ topology_problem }}"
-  when: topology_problem is defined
+- name: Read the members
+  selfheal.cluster.role_step:
+    step: start
+    module: membership_info
+    needs_files: true
 
-- name: Validate the hook options
-  selfheal.cluster.playbook_step:
-    step: check_options
+- name: Fail if the topology's options are invalid
+  selfheal.cluster.role_step:
+    step: fail
+  when: __converge.event_timeout is not defined
 
 - name: Fail if no topology has the hook
   ansible.builtin.fail:
-    msg: "topology '{{ __converge_name }}': there is no hook to test. Set on_event to a task file"
+    msg: "topology '{{ __converge.name }}': there is no hook to test. Set on_event to a task file"
   when: ansible_play_hosts_all | map('extract', hostvars) | selectattr('topology_on_event', 'defined') | length == 0
 
 - name: Say that check mode tests nothing
   ansible.builtin.debug:
-    msg: "{{ __converge_name }}: check mode sends no test event"
+    msg: "{{ __converge.name }}: check mode sends no test event"
   when: ansible_check_mode
 
-- name: Read the members
-  ansible.builtin.include_tasks: for_playbooks/inspect.yml
-  when: "'on_event' in __converge_given and not __converge_has_task_files"
-
 - name: Test the hook
-  when: "'on_event' in __converge_given and not ansible_check_mode"
-  timeout: "{{ __converge_event_timeout }}"
+  when: "'on_event' in __converge.files and not ansible_check_mode"
+  timeout: "{{ __converge.event_timeout }}"
   block:
     - name: Create a test event
       selfheal.cluster.event_queue:
@@ -35,7 +33,7 @@
       register: __converge_delivery
 
     - name: Run the hook on_event
-      ansible.builtin.include_tasks: "{{ __converge_files.on_event }}"
+      ansible.builtin.include_tasks: "{{ __converge.includes.on_event }}"
       loop: ["{{ __converge_delivery.event | default({}) }}"]
       loop_control:
         loop_var: converge_event
@@ -46,4 +44,4 @@
 
     - name: Show the outcome
       ansible.builtin.debug:
-        msg: "{{ __converge_name }}: the hook on_event ran without an error. A task that skips the event 'test' was not tested"
+        msg: "{{ __converge.name }}: the hook on_event ran without an error. A task that skips the event 'test' was not tested"

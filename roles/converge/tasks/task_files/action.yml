@@ -7,7 +7,7 @@
   ignore_errors: false
   block:
     - name: Run the connect or disconnect task file
-      ansible.builtin.include_tasks: "{{ __converge_files[converge_action.action ~ '_tasks'] }}"
+      ansible.builtin.include_tasks: "{{ __converge.includes[converge_action.action ~ '_tasks'] }}"
 
     - name: Record that the action succeeded
       ansible.builtin.set_fact:

@@ -2,22 +2,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Wait before querying the source again
-  ansible.builtin.wait_for:
-    timeout: "{{ __converge_next.pause | round(0, 'ceil') | int }}"
-  vars:
-    ansible_become: false
-  check_mode: false
-  when: __converge_next.pause > 0
-
+# The reconciler decides what a failed discovery means. During a confirmation it cancels only the prune.
 - name: Discover the desired nodes
-  selfheal.cluster.nodes_info:
-    attempt: "{{ __converge_next.attempt }}"
-  register: __converge_listing
-  vars:
-    __converge_own_task: true
-  # The reconciler decides what a failed discovery means. During a confirmation it cancels only the prune.
-  failed_when: false
+  selfheal.cluster.role_step:
+    step: call
+    module: nodes_info
+    into: __converge_listing
+    data:
+      attempt: "{{ __converge_next.attempt }}"
 
 - name: Record the discovery
   ansible.builtin.set_fact:

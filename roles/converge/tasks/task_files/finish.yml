@@ -4,9 +4,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Set converge_result
   ansible.builtin.set_fact:
-    converge_result: "{{ __converge_next.result | default(__converge_next) }}"
+    converge_result: "{{ __converge_next.result | default(__converge_next) | combine(__converge_problem) }}"
+  vars:
+    __converge_problem: "{{ {'failed': true, 'msg': __converge_next.msg} if __converge_next.step | default('') == 'fail' else {} }}"
 
-- name: Fail if the run failed
-  ansible.builtin.fail:
-    msg: "{{ __converge_next.msg }}"
-  when: __converge_next.step | default('') == 'fail'
+- name: Show the result
+  ansible.builtin.debug:
+    msg: "{{ converge_result | selfheal.cluster.role_value('role_result', __converge.name, ansible_check_mode) }}"
+  when: __converge.is_shown and converge_result is not failed

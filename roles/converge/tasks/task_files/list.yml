@@ -2,14 +2,6 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Wait before the views are read again
-  ansible.builtin.wait_for:
-    timeout: "{{ __converge_next.pause | round(0, 'ceil') | int }}"
-  vars:
-    ansible_become: false
-  check_mode: false
-  when: __converge_next.pause > 0
-
 - name: Set converge_nodes and clear the previous views
   ansible.builtin.set_fact:
     converge_nodes: "{{ __converge_next.nodes }}"
@@ -23,7 +15,7 @@
   block:
     - name: Run list_nodes_tasks
       ansible.builtin.include_tasks:
-        file: "{{ __converge_files.list_nodes_tasks }}"
+        file: "{{ __converge.includes.list_nodes_tasks }}"
         # These tasks only read. In check mode, a skipped command would look like one that listed no peers.
         apply:
           check_mode: false

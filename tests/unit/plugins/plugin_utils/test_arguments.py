@@ -16,11 +16,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.runner import task_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.arguments import (
-    MistypedValueError,
+    UnsafeMessageError,
     build_validated_request,
     short_secret_warnings,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.in_process import is_equivalent_interpreter
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.place import is_equivalent_interpreter
 
 SECRET = "True"
 """The secret looks like the boolean True, which must not be masked."""
@@ -152,4 +152,4 @@ def test_error_that_quotes_a_value_has_its_own_type(arguments, is_mistyped):
     }
     with pytest.raises(AnsibleError) as failure:
         build_validated_request({"topology": "chat", **arguments}, {"topology": {}, **spec}, False)
-    assert isinstance(failure.value, MistypedValueError) == is_mistyped
+    assert isinstance(failure.value, UnsafeMessageError) == is_mistyped

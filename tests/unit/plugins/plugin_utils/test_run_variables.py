@@ -6,15 +6,8 @@
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.run_variables import (
     assign_names,
-    names_to_remove,
     parse_survey_answer,
 )
-
-
-@pytest.mark.parametrize(("earlier", "expected"), [({}, []), ({"msg": "remove: etcd3 stays"}, ["etcd3"])])
-def test_run_after_a_start_hook_repeats_only_removals_that_failed(earlier, expected):
-    variables = {"__converge_follows_hook": True, "__converge_earlier": earlier}
-    assert names_to_remove("kv", variables, ["etcd3"]) == expected
 
 
 def test_name_that_two_topologies_know_is_not_assigned():
