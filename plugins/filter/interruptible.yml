@@ -21,10 +21,10 @@ DOCUMENTATION:
 EXAMPLES: |
   ---
   - name: Converge, and keep the results after Ctrl-C
-    hosts: "{{ 'topologies' | selfheal.cluster.interruptible }}"
+    hosts: "{{ 'localhost' | selfheal.cluster.interruptible }}"
     gather_facts: false
     roles:
-      - selfheal.cluster.converge
+      - {role: selfheal.cluster.converge, topology: chat}
 RETURN:
   _value:
     description: The same hosts.

@@ -9,8 +9,8 @@ argument_specs:
     author:
       - The selfheal.cluster maintainers (@selfheal)
     description:
-      - Writes one HTML page and one file of Prometheus metrics for all hosts of the play. Use it in a separate play,
-        after the play that runs P(selfheal.cluster.converge#role).
+      - Writes one HTML page and one file of Prometheus metrics for each topology for which
+        P(selfheal.cluster.converge#role) has run on the hosts of this play.
       - The page also shows topologies whose run failed or whose host was unreachable.
       - The playbooks C(selfheal.cluster.converge) and C(selfheal.cluster.status) write the same files if O(report_page) or
         O(report_metrics) is set.
@@ -18,9 +18,12 @@ argument_specs:
         reports a change only if something other than timestamps differs. In check mode nothing is written.
     examples: |
       - name: Write the status page
-        hosts: topologies
+        hosts: localhost
         gather_facts: false
         roles:
+          - role: selfheal.cluster.converge
+            topology: chat
+            ignore_errors: true
           - role: selfheal.cluster.report
             report_page: /var/www/html/clusters.html
     options:
@@ -46,7 +49,7 @@ argument_specs:
         default: "0644"
       report_results:
         description:
-          - The results to show, keyed by topology name. The default is C(converge_result) of each host in the play.
+          - The results to show, keyed by topology name. The default is each C(converge_result) that the hosts of the play have had.
         type: dict
       report_failures:
         description:
