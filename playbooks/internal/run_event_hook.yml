@@ -4,10 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # A loop is one task, so it starts this playbook to run the hook on_event.
 - name: Run the hook on_event
-  # The name alone would select the servers, if their group has the topology's name.
-  hosts: >-
-    {{ 'topologies:&' if __event.host | default('') in groups.topologies | default([]) else '' -}}
-    {{ __event.host | default('topologies') }}
+  hosts: "{{ __event.host | default('topologies') }}"
   gather_facts: false
   strategy: ansible.builtin.linear
   vars_files: ["{{ __event.mailbox }}/play.yml"]

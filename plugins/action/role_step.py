@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.utils.display import Display
 
 from ..module_utils._io.awx_job import require_lasting_state
 from ..module_utils._model.errors import OptionError, add_topology_prefix
@@ -80,7 +81,8 @@ class ActionModule(ModuleAction):
             return {"changed": False}
         is_shown = role["is_shown"] and not _has_failed(result)
         shown = shown_result(result_text(role["name"], result, self._task.check_mode)) if is_shown else {}
-        return {**{key: result[key] for key in _FOR_THE_TASK if key in result}, **shown}
+        details = {"result": result} if Display().verbosity else {}
+        return {**{key: result[key] for key in _FOR_THE_TASK if key in result}, **shown, **details}
 
     def _select_module(self, name: str) -> dict[str, Any]:
         """Choose the module of this step, and return its defaults."""

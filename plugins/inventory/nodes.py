@@ -358,6 +358,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             except PluginError as error:  # the playbooks must fail for this topology
                 self._problems.add_error(str(error))
                 placement.add_host(f"{TOPOLOGIES}.{topology}", invalid_topology_vars(str(error)))
+                placement.add_data(topology, variables)
         return valid
 
     def _read_topology(self, path: str, topology: str, options: Any, has_host: bool) -> bool:

@@ -22,6 +22,7 @@ LOOP = ("-e", "topology_duration=1h", "-e", "topology_interval=1")
 class Project:
     def __init__(self, ansible: Ansible, receiver: Receiver) -> None:
         self.ansible, self.receiver, self.home = ansible, receiver, ansible.home
+        self.options: dict[str, Any] = {"discover": False}
         self._topologies: dict[str, Any] = {}
         self.write("group_vars/all.yml", {"webhook_url": receiver.url})
         self.write("event.yml", [POST])
@@ -45,7 +46,7 @@ class Project:
             **options,
         }
         self._topologies[name] = {key: value for key, value in topology.items() if value is not None}
-        content = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": self._topologies}
+        content = {"plugin": "selfheal.cluster.nodes", **self.options, "topologies": self._topologies}
         self.write("app.cluster.yml", content)
 
     def let_time_pass(self, seconds: float) -> None:

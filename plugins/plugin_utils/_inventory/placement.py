@@ -14,6 +14,7 @@ from ansible.inventory.manager import InventoryManager
 
 from .cluster_file import DEFINITION, HIDDEN_LAYERS, MERGED_VARIABLES, TOPOLOGIES, definition_group_name
 from .other_inventories import OtherInventories, has_any_text
+from .playbooks import needs_topology_hosts
 from .source_options import PluginError
 
 type _Variables = Mapping[str, Any]
@@ -49,6 +50,11 @@ class Placement:
                 f"topology {name!r}: another inventory has a host with the same name. Rename the host or the "
                 f"topology. If the host is meant to represent this topology, add it to the group {TOPOLOGIES!r}."
             )
+        if not needs_topology_hosts() and any(group.get_hosts() for group in self._others.find_groups(name)):
+            raise PluginError(
+                f"topology {name!r}: gets no host, because a play for your group of this name would then run on the "
+                "controller. Remove topology_hosts: true, or rename the group or the topology."
+            )
         if self._others.find_groups(name) and (parents := self._find_constructed_parents(name, variables)):
             raise PluginError(
                 f"topology {name!r}: your group of this name would become a part of {parents[0]!r}, because the plugin "
@@ -62,7 +68,7 @@ class Placement:
         origin = {"inventory_file": self._path, "inventory_dir": os.path.dirname(self._path)}
         variables = {**origin, **variables, **self._keep_replaced_values(name, variables)}
         variables |= {key: value for host in own for key, value in host.vars.items()}
-        if self._others.later_files and not self._is_export:  # constructed may add groups and variables to any host
+        if self._others.later_files and _runs_tasks():  # constructed may add groups and variables to any host
             groups = [group.name for host in own for group in host.get_groups()]
             variables = {**variables, DEFINITION: {"name": name, "variables": variables, "groups": groups}}
         host = self._inventory.hosts.setdefault(name, Host(name))
@@ -87,7 +93,7 @@ class Placement:
         of_host = [of_file, *(one.hosts[name].vars for one in self._separate if name in one.hosts)]
         of_host += self._others.read_variable_files(Host(name)) if self._is_export else ()
         layers = {"of_groups": self._of_groups, "of_host": _select_merged(of_host)}
-        is_needed = self._of_groups or _select_merged(of_host[1:]) or ("export" not in context.CLIARGS)
+        is_needed = self._of_groups or _select_merged(of_host[1:]) or _runs_tasks()
         return {HIDDEN_LAYERS: layers} if is_needed else {}
 
     @cached_property
@@ -103,6 +109,10 @@ class Placement:
         """Each inventory that may set a merged variable, read alone."""
         files = self._others.files if self._is_export or self._others.files[1:] else []
         return [self._others.read([one]) for one in files if has_any_text(one, (*MERGED_VARIABLES, "$ANSIBLE_VAULT"))]
+
+
+def _runs_tasks() -> bool:
+    return "export" not in context.CLIARGS  # only ansible-inventory has that option
 
 
 def _select_merged(layers: Sequence[_Variables]) -> list[_Variables]:

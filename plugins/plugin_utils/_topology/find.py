@@ -48,6 +48,8 @@ def resolve(caller: Caller, name: Any = None) -> TopologyDefinition:
     if caller.kind is Kind.ROLE:  # a name from module_defaults is only a default
         name, has_strategy = _find_name_in_call(caller) or (None if has_own or usual else name, False)
         usual = name if has_strategy else usual
+    elif caller.task and "topology_strategy" in caller.task.vars:
+        usual = name or usual
     if has_own and name in (None, caller.host, usual):
         found = find_in_inventory(caller, caller.host) if caller.is_on_topology_host else None
         return found or _define_by_variables(caller, usual)

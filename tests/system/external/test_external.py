@@ -115,8 +115,10 @@ def test_check_finds_the_program_beside_the_cluster_file_and_names_the_missing_f
     (directory / "reply.json").write_text(json.dumps({**reply, "run_id": SECRET}))
     content = {"plugin": "selfheal.cluster.nodes", "topologies": {"db": topology("cat", "reply.json")}}
     (directory / "db.cluster.yml").write_text(json.dumps(content))
-    assert "word" not in json.dumps(ansible.inventory(directory / "db.cluster.yml")["_meta"]["hostvars"]["db"])
-    run = ansible.run("ansible", "-v", "-i", "inventory/db.cluster.yml", "db", "-m", "selfheal.cluster.external_check")
+    assert "word" not in ansible.run("ansible-inventory", "--list", "--export", "-i", "inventory").ok().stdout.replace(
+        "password", ""
+    )
+    run = ansible.task("selfheal.cluster.external_check", "-v", "-i", "inventory/db.cluster.yml", topology="db")
     assert run.code
     assert "127.0.0.1: position is missing" in result_of(run)["msg"]
     assert result_of(run)["replies"]["127.0.0.1"]["run_id"] == "********"

@@ -123,5 +123,9 @@ def test_role_runs_again_after_a_failed_connect_task(ansible: Ansible, tmp_path:
     tasks = {"list_nodes_tasks": "list.yml", "connect_tasks": "fail.yml", "disconnect_tasks": "fail.yml"}
     file = write(tmp_path, {"web": static("a", "b", max_rounds=1, **tasks)})
     role = {"ansible.builtin.include_role": {"name": "selfheal.cluster.converge"}}
-    run = ansible.playbook([{"hosts": "topologies", "gather_facts": False, "tasks": [role, role]}], "-i", str(file))
+    run = ansible.playbook(
+        [{"hosts": "localhost", "gather_facts": False, "vars": {"topology_name": "web"}, "tasks": [role, role]}],
+        "-i",
+        str(file),
+    )
     assert sum(line["action"] == "fail" for line in run.ok().results) == 2

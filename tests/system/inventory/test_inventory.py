@@ -23,7 +23,9 @@ from tests.harness.ansible.inventories import (
 def test_each_topology_and_each_node_becomes_an_inventory_host(ansible: Ansible, tmp_path: Path) -> None:
     node = {"name": "b@host", "address": "127.0.0.2:4371", "state": "not_ready", "attributes": {"zone": "x"}}
     policy = {"max_prune": "1"}
-    file = write(tmp_path, {"my-app": static("a@127.0.0.1", node, policy=policy, connect=["m", "f", []])})
+    file = write(
+        tmp_path, {"my-app": static("a@127.0.0.1", node, policy=policy, connect=["m", "f", []])}, topology_hosts=True
+    )
     data = ansible.inventory(file)
     hostvars = without_unsafe_marks(data["_meta"]["hostvars"])
     assert data["topologies"]["hosts"] == ["my-app"]
@@ -51,7 +53,7 @@ def test_each_topology_and_each_node_becomes_an_inventory_host(ansible: Ansible,
 
 
 def test_topology_host_uses_the_playbook_interpreter_without_warnings(ansible: Ansible, tmp_path: Path) -> None:
-    file = write(tmp_path, {"chat": static("a@127.0.0.1")})
+    file = write(tmp_path, {"chat": static("a@127.0.0.1")}, topology_hosts=True)
     play = {"hosts": "topologies", "gather_facts": False, "tasks": [{"ansible.builtin.ping": {}}]}
     run = ansible.playbook([play], "-i", str(file)).ok()
     assert "WARNING" not in run.output
@@ -60,12 +62,12 @@ def test_topology_host_uses_the_playbook_interpreter_without_warnings(ansible: A
 @pytest.mark.parametrize("name", ["cluster.yml.bak", "app.cluster.json"])
 def test_inventory_file_without_a_yaml_suffix_is_ignored(ansible: Ansible, tmp_path: Path, name: str) -> None:
     run, data = list_inventory(ansible, write(tmp_path, {"chat": static("a@h")}, name))
-    assert "topologies" not in data
+    assert "cluster_chat" not in data
 
 
 @pytest.mark.parametrize("name", ["app.cluster.yaml", "cluster.yml", "App.Cluster.yml", "app.yml"])
 def test_yaml_file_that_names_the_plugin_is_read(ansible: Ansible, tmp_path: Path, name: str) -> None:
-    assert "topologies" in ansible.inventory(write(tmp_path, {"chat": static("a@h")}, name))
+    assert "cluster_chat" in ansible.inventory(write(tmp_path, {"chat": static("a@h")}, name))
 
 
 def test_discovered_values_are_never_evaluated_as_templates(ansible: Ansible, tmp_path: Path) -> None:
@@ -134,16 +136,25 @@ def test_error_in_one_node_omits_all_nodes_of_its_topology_from_the_inventory(
     assert "no node of this topology was added" in run.text
     assert data["cluster_two"]["hosts"] == ["two.b@h"]
     assert "cluster_one" not in data
-    assert set(data["_meta"]["hostvars"]) == {"one", "two", "two.b@h"}
+    assert set(data["_meta"]["hostvars"]) == {"two.b@h"}
 
 
-def test_failed_topology_does_not_remove_a_group_of_another_inventory(ansible: Ansible, tmp_path: Path) -> None:
-    (tmp_path / "a.ini").write_text("[cluster_one]\ndb ansible_host=127.0.0.9\n[cluster_one:vars]\nzone=eu\n")
-    write(tmp_path, {"one": static("lost@h")}, "b.cluster.yml", **STRICT)
+def test_failed_topology_leaves_the_groups_and_hosts_of_another_inventory_as_they_were(
+    ansible: Ansible, tmp_path: Path
+) -> None:
+    (tmp_path / "a.ini").write_text("[cluster_one]\n[ready]\ndb ansible_host=127.0.0.9\n[ready:vars]\ncolour=red\n")
+    write(
+        tmp_path,
+        {"one": static({"name": "a@127.0.0.9", "attributes": {"zone": "x"}}, "lost@127.0.0.8")},
+        "b.cluster.yml",
+        discover=True,
+        **STRICT,
+    )
     run, data = list_inventory(ansible, tmp_path)
     assert "no node of this topology was added" in run.text
-    assert data["cluster_one"]["hosts"] == ["db"]
-    assert data["_meta"]["hostvars"]["db"] == {"ansible_host": "127.0.0.9", "zone": "eu"}
+    assert (data["ready"]["hosts"], "cluster_one" in data["all"]["children"]) == (["db"], True)
+    assert ("cluster_one" in data, "_ready" in data["all"]["children"]) == (False, False)
+    assert data["_meta"]["hostvars"]["db"] == {"ansible_host": "127.0.0.9", "colour": "red"}
 
 
 def test_keyed_groups_accept_numbers_booleans_and_lists(ansible: Ansible, tmp_path: Path) -> None:
@@ -233,5 +244,5 @@ def test_inventory_lists_topologies_but_no_nodes_if_discovery_is_disabled(ansibl
         ansible.inventory(write(tmp_path, topologies, discover=False)),
         ansible.inventory(write(tmp_path, topologies), SELFHEAL_CLUSTER_DISCOVER="false"),
     ):
-        assert data["topologies"]["hosts"] == ["chat", "gone"]
-        assert set(data["_meta"]["hostvars"]) == {"chat", "gone"}
+        assert data["all"]["children"] == ["ungrouped", "selfheal_topology_chat", "selfheal_topology_gone"]
+        assert data["_meta"]["hostvars"] == {}

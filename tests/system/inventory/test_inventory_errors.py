@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that invalid topologies and name clashes are reported and do not affect other topologies."""
 
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -11,12 +12,14 @@ import yaml
 from ansible_collections.selfheal.cluster.plugins.inventory.nodes import DOCUMENTATION
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 
+from tests.harness.ansible import inventories
 from tests.harness.ansible.command import Ansible
-from tests.harness.ansible.inventories import SECRET, dns, evaluate, list_inventory, static, without_unsafe_marks, write
+from tests.harness.ansible.inventories import SECRET, dns, list_inventory, static, without_unsafe_marks
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.paths import ROOT
 
 pytestmark = pytest.mark.long
+write = partial(inventories.write, topology_hosts=True, discover=True)
 
 
 @pytest.mark.parametrize(
@@ -94,6 +97,7 @@ def test_role_file_and_plugin_docs_have_the_same_options() -> None:
     entries = yaml.safe_load((ROOT / "roles/converge/meta/argument_specs.yml").read_text())["argument_specs"]
     for entry in entries.values():
         assert {name for name in entry["options"] if not name.startswith("converge_")} == {
+            "topology",
             "topology_name",
             "topology_wait_timeout",
             "topology_directory",
@@ -152,23 +156,12 @@ def test_reserved_or_invalid_topology_name_affects_no_other_inventory_host(
 
 @pytest.mark.isolated
 def test_group_of_nodes_cannot_have_the_name_of_a_topology(ansible: Ansible, tmp_path: Path) -> None:
-    write(tmp_path, {"chat": static("a@h"), "web": static("b@h"), "cluster_web": static("c@h")}, "m.cluster.yml")
+    write(tmp_path, {"talk": static("a@h"), "web": static("b@h"), "cluster_web": static("c@h")}, "m.cluster.yml")
     (tmp_path / "a.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
     run, data = list_inventory(ansible, tmp_path)
     assert "topology 'web': its group 'cluster_web' has the same name as a host" in run.text
     assert data["chat"]["hosts"] == ["h1", "h2"]
-    assert set(data["_meta"]["hostvars"]) == {"chat", "chat.a@h", "web", "cluster_web", "cluster_web.c@h"}
-
-
-@pytest.mark.isolated
-def test_group_named_like_a_topology_does_not_inherit_its_variables(ansible: Ansible, tmp_path: Path) -> None:
-    write(tmp_path, {"chat": static("a@h", driver_config={"cookie": SECRET})}, "m.cluster.yml")
-    (tmp_path / "z.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
-    run, data = list_inventory(ansible, tmp_path)
-    assert "Found both group and host" not in run.text
-    assert data["chat"]["hosts"] == ["h1", "h2"]
-    assert set(data["_meta"]["hostvars"]) == {"chat", "chat.a@h"}
-    assert evaluate(ansible, tmp_path, "topologies", "topology_driver_config.cookie") == SECRET
+    assert set(data["_meta"]["hostvars"]) == {"talk", "talk.a@h", "web", "cluster_web", "cluster_web.c@h"}
 
 
 @pytest.mark.isolated

@@ -4,10 +4,14 @@
 """Tests for secrets and templates in an inventory file."""
 
 import json
+from functools import partial
 from pathlib import Path
 
+from tests.harness.ansible import inventories
 from tests.harness.ansible.command import Ansible
-from tests.harness.ansible.inventories import SECRET, TEMPLATE_TEXT, evaluate, static, write
+from tests.harness.ansible.inventories import SECRET, TEMPLATE_TEXT, evaluate, static
+
+write = partial(inventories.write, topology_hosts=True)
 
 
 def test_plaintext_secret_is_hidden_from_inventory_output_but_available_to_tasks(

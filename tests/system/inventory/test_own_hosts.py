@@ -12,10 +12,10 @@ import pytest
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.ansible.inventories import static, write
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, static_mesh
+from tests.harness.paths import ROOT
 
 HOSTS = f"[web]\nweb[1:2] ansible_connection=local ansible_python_interpreter={sys.executable}"
 SHOW = {"debug": {"msg": "{{ inventory_hostname }}"}}
-ROLE = {"roles": ["selfheal.cluster.converge"], "tasks": []}
 FAILS_FOR_B = {"strict": True, "groups": {"partial": "true"}, "compose": {"x": "{'a': 1}[node_address]"}}
 ORDERS = pytest.mark.parametrize("order", [1, -1], ids=["cluster file first", "own inventory first"])
 
@@ -45,126 +45,115 @@ def selected(ansible: Ansible, flags: list[str], patterns: list[str], *more: str
 
 
 @ORDERS
-def test_play_gets_a_topology_or_a_foreign_node_only_by_asking_for_it(ansible: Ansible, order: int) -> None:
+def test_on_request_every_node_is_a_host_and_a_machine_is_its_node(ansible: Ansible, order: int) -> None:
     hosts = "[web]\nweb1 ansible_host=127.0.8.1\nweb2 ansible_host=127.0.9.2 ip=127.0.8.2"
     hosts += "\n[cache]\ncache1 ansible_host=127.0.9.9"
     topologies = {"chat": static("chat@127.0.8.1", "chat@127.0.8.2", "chat@127.0.8.3"), "shop": static()}
-    machines, foreign = ["cache1", "web1", "web2"], "chat.chat@127.0.8.3"
-    expected = {
-        **dict.fromkeys(("all", "*", "~.*", "all:!topologies"), machines),
-        **dict.fromkeys(("cac*", "!web"), ["cache1"]),
-        **dict.fromkeys(("chat", "topologies:!shop", "topologies:&ch*", "topologies[0]"), ["chat"]),
-        **dict.fromkeys(("cluster_chat", "cluster_*"), [foreign, "web1", "web2"]),
-        "topologies": ["chat", "shop"],
-        "web1:to*": ["web1"],
-        "all:&topologies": ["chat", "shop"],
-        "web[1:]": ["web2"],
-        "web:shop": ["shop", "web1", "web2"],
-        "all[-1]": ["cache1"],
-        foreign: [foreign],
-    }
-    flags = sources(ansible, topologies, hosts, order)
+    nodes = ["chat.chat@127.0.8.3", "web1", "web2"]
+    expected = {"all": ["cache1", *nodes], "cluster_chat": nodes, "web": nodes[1:], "state_ready": nodes}
+    keyed = [{"key": "node_state", "prefix": "state"}]
+    flags = sources(ansible, topologies, hosts, order, discover=True, keyed_groups=keyed)
     assert dict(zip(expected, selected(ansible, flags, list(expected)), strict=True)) == expected
-    assert ran_on(ansible.run("ansible", "all", *flags, "-m", "debug")) == machines
-    assert ansible.run("ansible", "all", *flags, "--list-hosts").stdout.split()[2:] == ["web1", "web2", "cache1"]
-    seen = play(ansible, flags, "web1", tasks=[{"debug": {"msg": "{{ [hostvars | sort, groups.all | sort] }}"}}])
-    assert seen.ok().results[0]["result"]["msg"] == [machines] * 2
+    assert "cluster_shop" not in ansible.run("ansible-inventory", "--list", *flags).ok().stdout
 
 
 @pytest.mark.long
-def test_limit_selects_topologies_without_putting_them_into_all(ansible: Ansible) -> None:
-    flags = sources(ansible, {"chat": static(), "shop": static()})
-    (ansible.home / "retry").write_text("shop\n")
-    for limit, expected in {
-        "chat": [[], ["chat"]],
-        "ch*": [[], ["chat"]],
-        "@retry": [[], ["shop"]],
-        "web1,chat": [["web1"], ["chat"]],
-        "!chat": [["web1", "web2"], ["shop"]],
-        "all": [["web1", "web2"], ["chat", "shop"]],
-        "web": [["web1", "web2"], []],
-    }.items():
-        assert selected(ansible, flags, ["all", "topologies"], "--limit", limit) == expected, limit
-    alone = ["-i", str(write(ansible.home, {"chat": static("chat@127.0.8.1")}))]
-    assert selected(ansible, alone, ["all", "chat"]) == [["chat.chat@127.0.8.1"], ["chat"]]
-    alone = ["-i", str(write(ansible.home, {"chat": static()}, discover=False))]
-    assert selected(ansible, alone, ["all", "chat"]) == [[], ["chat"]]
+def test_topology_is_a_host_only_for_our_playbooks_or_on_request(ansible: Ansible) -> None:
+    topologies = {"chat": static("chat@127.0.8.1"), "shop": static()}
+
+    def listed(*playbooks: str) -> list[str]:
+        run = ansible.run("ansible-playbook", *flags, "--list-hosts", *playbooks)
+        return sorted({"chat", "shop"}.intersection(run.stdout.split())) if run.code == 0 else [run.text]
+
+    flags = sources(ansible, topologies)
+    (ansible.home / "own.yml").write_text(json.dumps([{"hosts": "all", "tasks": []}]))
+    assert listed("selfheal.cluster.pause") == listed(str(ROOT / "playbooks/pause.yml")) == ["chat", "shop"]
+    assert listed("selfheal.cluster.pause", "--limit", "ch*") == ["chat"]
+    assert listed("selfheal.cluster.schedule", "-e", "schedule_hosts=all") == listed("own.yml") == []
+    assert "only as data" in listed("own.yml", "selfheal.cluster.pause")[0]
+
+    flags = sources(ansible, topologies, topology_hosts=True)
+    assert selected(ansible, flags, ["all", "all:!topologies"]) == [["chat", "shop", "web1", "web2"], ["web1", "web2"]]
+    flags = ["-i", str(write(ansible.home, topologies))]
+    assert selected(ansible, flags, ["all"]) == [["chat.chat@127.0.8.1"]]
 
 
 @pytest.mark.long
 @ORDERS
-def test_group_with_the_name_of_a_topology_keeps_its_plays_and_both_are_healed(ansible: Ansible, order: int) -> None:
+def test_group_with_the_name_of_a_topology_keeps_its_connection_in_hooks_and_in_rolling(
+    ansible: Ansible, order: int
+) -> None:
     with beams(2) as nodes:
-        (ansible.home / "hook.yml").write_text(json.dumps([{"raw": f"touch {ansible.home}/ran"}]))
+        hosts = "[web]\n" + "".join(f"web{n} ip={one.address}\n" for n, one in enumerate(nodes))
+        hosts += f"[web:vars]\nansible_ssh_executable={ansible.home}/ssh"
+        (ansible.home / "ssh").write_text(f'#!/bin/sh\necho "$*" >> {ansible.home}/logins')
+        (ansible.home / "ssh").chmod(0o755)
+        for name, variable in (("hook", "converge_event"), ("tasks", "rolling_node")):
+            task = {"raw": f"touch {ansible.home}/on_controller_{name}", "delegate_to": f"{{{{ {variable}.host }}}}"}
+            (ansible.home / f"{name}.yml").write_text(json.dumps([{**task, "changed_when": False}]))
         topologies = {"web": static_mesh(nodes, on_join="hook.yml"), "broken": static_mesh(nodes, max_rounds=0)}
-        flags = sources(ansible, topologies, order=order, discover=False)
-        both = selected(ansible, flags, ["web", "all", "topologies"], "--limit", "web")
-        assert both == [["web1", "web2"], ["web1", "web2"], ["web"]]
+        flags = [*sources(ansible, topologies, hosts, order), "--limit", "web"]
+        assert selected(ansible, flags, ["web", "all"]) == [["web0", "web1"]] * 2
 
-        run = ansible.playbook([{"import_playbook": "selfheal.cluster.converge"}], *flags, "--limit", "web").ok()
-        assert (is_whole(nodes), (ansible.home / "ran").exists(), "WARNING" in run.output) == (True, True, False)
-        assert "web1" not in run.output
+        ansible.playbook("selfheal.cluster.converge", *flags).ok()
+        ansible.playbook("selfheal.cluster.rolling", *flags, "-e", "rolling_tasks=tasks.yml").ok()
+        logins = (ansible.home / "logins").read_text()
+        assert (is_whole(nodes), logins.count("_hook"), logins.count("_tasks")) == (True, 1, 2)
+        assert not list(ansible.home.glob("on_controller*"))
         tasks = [{"selfheal.cluster.membership": {"topology": "web"}, **way} for way in ({}, {"delegate_to": "web"})]
-        healed = play(ansible, flags, "web", "--limit", "web1", tasks=tasks).ok()
-        assert [one["result"]["verdict"] for one in healed.results] == ["whole"] * 2
+        assert {one["result"]["verdict"] for one in play(ansible, flags, "web", tasks=tasks).ok().results} == {"whole"}
 
-        # A play of the kind that the manual shows for a topology's host names no topology here.
-        assert "topology_name or topology_strategy is required" in play(ansible, flags, "web", **ROLE).text
         (ansible.home / "group_vars").mkdir()
         (ansible.home / "group_vars/web.yml").write_text("topology_policy: {prune: false}")
-        refused = ansible.playbook("selfheal.cluster.converge", *flags, "--limit", "web")
-        assert (refused.code, "topology_policy: is set for the host web1" in refused.text) == (2, True)
+        refused = ansible.playbook("selfheal.cluster.converge", *flags)
+        assert (refused.code, "topology_policy: is set for the group web" in refused.text) == (2, True)
+
+        run = play(ansible, sources(ansible, topologies, hosts, order, topology_hosts=True), "web")
+        assert (ran_on(run), "would then run on the controller" in run.text) == (["web0", "web1"], True)
 
 
 @ORDERS
-def test_machine_has_the_variables_of_its_node_only_in_a_play_for_the_nodes(ansible: Ansible, order: int) -> None:
+def test_machine_keeps_its_own_variables_and_gets_those_that_its_nodes_share(ansible: Ansible, order: int) -> None:
     hosts = "web1:2200 ansible_host=127.0.8.1 node_state=mine\n[db]\ndb1 ansible_host=127.0.8.2\n"
     hosts += f"127.0.9.2 ansible_host=\"{{{{ lookup('pipe', 'touch {ansible.home}/ran') }}}}\""
-    topologies = {"chat": static("chat@127.0.8.1"), "shop": static("shop@127.0.8.1", "a@127.0.8.2", "b@127.0.8.2")}
-    flags = sources(ansible, topologies, hosts, order, compose={"ansible_user": "'me'"})
+    topologies = {"chat": static("chat@127.0.8.1", "c@127.0.8.2"), "shop": static("a@127.0.8.2", "b@127.0.8.2")}
+    flags = sources(ansible, topologies, hosts, order, discover=True, compose={"ansible_user": "'me'"})
     (ansible.home / "group_vars").mkdir()
     (ansible.home / "group_vars/cluster_chat.yml").write_text("colour: red")
-    (ansible.home / "group_vars/db.yml").write_text("$ANSIBLE_VAULT;1.1;AES256\n00")
+    (ansible.home / "host_vars").mkdir()
+    (ansible.home / "host_vars/127.0.9.2.yml").write_text("$ANSIBLE_VAULT;1.1;AES256\n00")
     names = ("node_name", "node_state", "colour", "ansible_user", "ansible_port")
     show = {"debug": {"msg": [f"{{{{ {name} | default('-') }}}}" for name in names]}}
-    patterns = ("web1", "cluster_chat", "ungrouped", "cluster_shop:&web1", "cluster_chat", "web1")
-    run = ansible.playbook(
-        [{"hosts": one, "gather_facts": False, "tasks": [show]} for one in patterns], *flags, "-l", "web1"
-    )
-    own, of_chat = ["-", "mine", "-", "-", 2200], ["chat@127.0.8.1", "mine", "red", "-", 2200]
-    of_shop = ["shop@127.0.8.1", *own[1:]]
-    assert [line["result"]["msg"] for line in run.ok().results] == [own, of_chat, own, of_shop, of_chat, own]
+    shown = {
+        line["host"]: line["result"]["msg"] for line in play(ansible, flags, "web1:db1", tasks=[show]).ok().results
+    }
+    assert shown == {"web1": ["chat@127.0.8.1", "mine", "red", "-", 2200], "db1": ["-", "ready", "red", "-", "-"]}
     assert not (ansible.home / "ran").exists()
-
-    (ansible.home / "group_vars/db.yml").unlink()
-    shared = play(ansible, flags, "cluster_shop:!web1", tasks=[show]).ok()
-    assert [(line["host"], line["result"]["msg"][:2]) for line in shared.results] == [("db1", ["-", "ready"])]
 
 
 @pytest.mark.long
-def test_topology_never_takes_the_place_of_a_machine(ansible: Ansible) -> None:
-    flags = sources(ansible, {"web": static(), "prod-a": static(), "app": static(), "db": static(), "web1": static()})
-    looped = {"debug": {"msg": "{{ [query('inventory_hostnames', 'web'), query('inventory_hostnames', '*') | sort] }}"}}
-    assert play(ansible, flags, "web1", tasks=[looped]).ok().results[0]["result"]["msg"] == [["web1", "web2"]] * 2
-
-    add = {"add_host": {"name": "app", "ansible_host": "127.0.9.1", "groups": "new"}}
-    show = {"debug": {"msg": "{{ hostvars.app.ansible_connection | default('ssh') }}"}}
-    assert play(ansible, flags, "localhost", tasks=[add, show]).ok().results[-1]["result"]["msg"] == "ssh"
-
-    delegated = {"debug": {"msg": "{{ ansible_delegated_vars.web2.ansible_play_batch }}"}, "delegate_to": "web2"}
-    assert play(ansible, flags, "prod-a:web1", tasks=[delegated]).ok().results[0]["result"]["msg"] == ["web1", "prod-a"]
-
-    skipped = play(ansible, flags, "prod-*")
-    assert (ran_on(skipped), "write topologies:&prod-*" in skipped.text) == ([], True)
-    assert ran_on(play(ansible, flags, "topologies:&prod-*")) == ["prod-a"]
-
-    (ansible.home / "group_vars").mkdir()
-    (ansible.home / "group_vars/db.yml").write_text("port_of_db: 1")
-    assert "write topologies:&db" in play(ansible, flags, "db").text
-    assert ran_on(play(ansible, flags, "topologies:&db")) == ["db"]
+@ORDERS
+def test_name_that_the_user_already_has_is_refused(ansible: Ansible, order: int) -> None:
+    hosts = "web1 ansible_host=127.0.9.1\n[cluster_chat]\nweb2 ansible_host=127.0.9.2"
+    hosts += "\n[prod:children]\ncluster_shop\n[cluster_shop]"
+    topologies = {"chat": static("chat@127.0.8.1"), "shop": static("shop@127.0.8.2"), "web1": static()}
+    flags = sources(ansible, topologies, hosts, order, discover=True)
+    run = play(ansible, flags, "cluster_chat:prod")
+    assert (ran_on(run), "already has the group 'cluster_chat'" in run.text) == (["shop.shop@127.0.8.2", "web2"], True)
 
     collided = ansible.playbook("selfheal.cluster.status", *flags, "--limit", "topologies.web1")
     assert (collided.code, "another inventory has a host with the same name" in collided.text) == (2, True)
+
+
+@pytest.mark.long
+@pytest.mark.isolated
+@pytest.mark.parametrize("count", [100, 101])
+def test_names_of_machines_are_looked_up_only_in_a_small_inventory(ansible: Ansible, count: int) -> None:
+    hosts = f"own ansible_host=localhost\nweb[2:{count}].example.test\nknown ansible_host=127.0.9.9 ip=127.0.8.2"
+    flags = sources(ansible, {"chat": static("chat@127.0.0.1", "chat@127.0.8.2")}, hosts, discover=True)
+    run = play(ansible, flags, "cluster_chat")
+    expected = (["known", "own"], False) if count == 100 else (["chat.chat@127.0.0.1", "known"], True)
+    assert (ran_on(run), "give that host the variable ip" in run.text) == expected
 
 
 @pytest.mark.long
@@ -187,7 +176,7 @@ def test_task_needs_no_host_for_its_topology(ansible: Ansible) -> None:
         tasks = [
             {"selfheal.cluster.membership": {"topology": "chat", "fail_on": ["not_whole"]}},
             {"debug": {"msg": "{{ query('selfheal.cluster.nodes', 'chat') }}"}},
-            {"import_role": {"name": ROLE["roles"][0]}, "vars": {"topology_name": "chat"}},
+            {"import_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology_name": "chat"}},
         ]
 
         def heal(*flags: str) -> None:
@@ -206,11 +195,12 @@ def test_task_needs_no_host_for_its_topology(ansible: Ansible) -> None:
         script.write_text(f"#!/bin/sh\ncat <<'END'\n{exported}\nEND\n")
         script.chmod(0o755)
         heal("-i", "imported")
-        for skipped, advice in (
-            (play(ansible, ["-i", "imported"], "chat", **ROLE), "give the role topology_name"),
-            (ansible.playbook("selfheal.cluster.converge", "-i", "imported"), "SELFHEAL_CLUSTER_DISCOVER: false"),
-        ):
-            assert (skipped.code > 0, advice in skipped.text) == (True, True), skipped.output
+        skipped = ansible.playbook("selfheal.cluster.converge", "-i", "imported")
+        assert (skipped.code > 0, "SELFHEAL_CLUSTER_DISCOVER: false" in skipped.text) == (True, True), skipped.output
+
+        (place / "app.cluster.yml").unlink()  # as in a job of another project
+        run = play(ansible, ["-i", "imported"], "web1", tasks=tasks)
+        assert (run.code, f"needs the cluster file {place}/app.cluster.yml" in run.text) == (2, True), run.output
 
 
 @pytest.mark.long
@@ -218,10 +208,10 @@ def test_export_has_the_nodes_and_the_topologies_only_on_request(ansible: Ansibl
     def export(environment: dict[str, str], **options: Any) -> tuple[list[str], bool]:
         file = write(ansible.home, {"chat": static("chat@127.0.8.1")}, **options)
         run = ansible.run("ansible-inventory", "--list", "--export", "-i", str(file), **environment).ok()
-        return list(json.loads(run.stdout)["_meta"]["hostvars"]), "topology_hosts: false" in run.text
+        return list(json.loads(run.stdout)["_meta"]["hostvars"]), "cluster_chat" in run.stdout
 
-    assert export({}) == ([], True)
-    assert export({}, topology_hosts=False) == (["chat.chat@127.0.8.1"], False)
+    assert export({}) == ([], False)
+    assert export({}, topology_hosts=False) == export({}, discover=True) == (["chat.chat@127.0.8.1"], True)
     assert export({}, discover=False) == ([], False)
     assert export({"SELFHEAL_CLUSTER_DISCOVER": "false"}) == (["chat"], False)
 
@@ -298,23 +288,3 @@ def test_rolling_maintenance_and_hooks_use_the_right_hosts(ansible: Ansible, ord
             ansible, flags, "localhost", tasks=[{"selfheal.cluster.membership_info": {**gate, "node": "n0"}}]
         )
         assert explained.ok().results[0]["result"]["story"]["nodes"] == [nodes[0].name]
-
-
-def test_play_fails_if_the_hosts_that_it_asks_for_are_unknown(ansible: Ansible) -> None:
-    topologies = {
-        "down": {"strategy": "command", "config": {"argv": ["false"]}},
-        "idle": {"strategy": "command", "config": {"argv": ["echo", "[]"]}},
-        "cluster_eu": {"strategy": "command", "config": {"argv": ["echo", "[]"]}},
-        "db": {"strategy": "inventory", "config": {"sources": ["servers"], "hosts": "db"}},
-    }
-    (ansible.home / "servers").write_text("[db]\n127.0.9.1")
-    flags = sources(ansible, topologies)
-    for pattern in ("cluster_down", "web:!cluster_down"):
-        run = play(ansible, flags, pattern)
-        assert (bool(run.code), "cluster_down could not be listed" in run.text) == (True, True)
-    assert ran_on(play(ansible, flags, "web:cluster_idle:down")) == ["down", "web1", "web2"]
-    assert ran_on(play(ansible, flags, "topologies:&cluster_*")) == ["cluster_eu"]
-    play(ansible, [*flags, "--syntax-check"], "cluster_down").ok()
-
-    assert "write topologies:&db" in play(ansible, flags, "db").text
-    assert ran_on(play(ansible, [*flags, "-i", "servers"], "db")) == ["127.0.9.1"]

@@ -156,7 +156,8 @@ def test_vault_value_that_a_command_repeats_reaches_no_output(ansible: Ansible, 
 
 
 def test_inventory_holds_no_value_and_needs_no_password(ansible: Ansible, project: Path) -> None:
-    listed = ansible.inventory(project / "prod.cluster.yml", SELFHEAL_CLUSTER_DISCOVER="false")
+    export = ansible.run("ansible-inventory", "--list", "--export", *STATUS[1:], SELFHEAL_CLUSTER_DISCOVER="false")
+    listed = json.loads(export.ok().stdout)
     assert list(listed["_meta"]["hostvars"]) == ["talk"]
     assert "chat_" not in json.dumps(listed)
 
@@ -212,6 +213,8 @@ def test_precedence_is_that_of_ansible(ansible: Ansible, tmp_path: Path) -> None
     files = {
         "prod.cluster.yml": f"""
             plugin: selfheal.cluster.nodes
+            discover: true
+            topology_hosts: true
             topologies:
               talk:
                 strategy: static
@@ -306,17 +309,16 @@ def test_undefined_variable_is_reported_with_its_line_and_suggests_vars_from(
 
 def test_maintenance_pause_and_lookup_use_the_variables(ansible: Ansible, project: Path) -> None:
     text = CLUSTER_FILE.replace("name_variable: node", "name_variable: '{{ by }}'")
-    write(project, {"prod.cluster.yml": text, "group_vars/all.yml": "by: node"})
-    nodes = (
-        "query('selfheal.cluster.nodes', topology='talk', strategy='inventory', config=hostvars.talk.topology_config)"
-    )
+    write(project, {"prod.cluster.yml": text, "group_vars/all.yml": "by: node", "inventory/host_vars/n0.yml": ""})
+    nodes = "query('selfheal.cluster.nodes', 'talk')"
     tasks = [
         {"ansible.builtin.assert": {"that": f"{nodes} | length == 2"}},
         {"selfheal.cluster.maintenance": {"topology": "talk", "node": "n0"}, "check_mode": True},
     ]
+    pause = {"topology": "talk", "for": "1m"}
     plays = [
         {"hosts": "n0", "gather_facts": False, "connection": "local", "tasks": tasks},
-        {"hosts": "talk", "gather_facts": False, "tasks": [{"selfheal.cluster.membership_pause": {"for": "1m"}}]},
+        {"hosts": "localhost", "gather_facts": False, "tasks": [{"selfheal.cluster.membership_pause": pause}]},
     ]
     ansible.playbook(plays, "-i", "inventory", "-i", "prod.cluster.yml", "--vault-password-file=password").ok()
 

@@ -23,7 +23,7 @@ LISTS = {"chat": static("chat@h"), "shop": static("shop@h")}
 def play(ansible: Ansible, topologies: Any, *tasks: Any, servers: int = 1, flags: tuple = (), **keywords: Any) -> Run:
     hosts = ansible.home / "hosts"
     hosts.write_text(f"[web]\nweb[1:{servers}] ansible_connection=ssh ansible_ssh_executable=/bin/false")
-    file = write(ansible.home, topologies, discover=False)
+    file = write(ansible.home, topologies, discover=False, topology_hosts=keywords.pop("topology_hosts", None))
     plays = [{"hosts": "web", "gather_facts": False, "tasks": tasks, **keywords}]
     return ansible.playbook(plays, "-i", str(hosts), "-i", str(file), *flags)
 
@@ -82,9 +82,10 @@ def test_policy_of_a_task_keeps_protect(ansible: Ansible) -> None:
         task = {MEMBERSHIP: {"topology": "chat", "policy": {**SCOPE, "scope": None, "protect": ["10.0.0.1"]}}}
         override = {MEMBERSHIP: {"topology": "chat", "policy_override": {"protect": []}}}
         for hosts in ("web", "chat"):
-            assert [one["changed"] for one in results(play(ansible, chat, task, override, hosts=hosts).ok())] == [
-                False
-            ] * 2
+            assert [
+                one["changed"]
+                for one in results(play(ansible, chat, task, override, hosts=hosts, topology_hosts=True).ok())
+            ] == [False] * 2
         assert is_whole(nodes)
 
         chat["chat"]["policy"] = SCOPE
@@ -121,8 +122,8 @@ def test_each_place_selects_the_right_list(ansible: Ansible) -> None:
         {"debug": {"msg": "{{ query('selfheal.cluster.nodes', 'chat') }}"}},
         {"debug": {"msg": "{{ query('selfheal.cluster.nodes', topology='chat') }}"}},
     ]
-    for hosts in ("web", "shop", "chat"):
-        run = play(ansible, LISTS, *by_name, hosts=hosts).ok()
+    for hosts, has_hosts in (("web", None), ("web", True), ("shop", True), ("chat", True)):
+        run = play(ansible, LISTS, *by_name, hosts=hosts, topology_hosts=has_hosts).ok()
         assert [names(one) for one in results(run)] == [["chat@h"]] * len(by_name)
         assert "[WARNING]" not in run.output
 
@@ -133,30 +134,32 @@ def test_each_place_selects_the_right_list(ansible: Ansible) -> None:
     assert [names(one) for one in results(play(ansible, LISTS, *own, hosts="localhost").ok())] == [["own@h"]] * 2
     assert "UNREACHABLE" in play(ansible, LISTS, own[0]).output, "the task keeps its machine"
 
-    run = play(ansible, LISTS, {NODES: {"topology": "chta"}}, hosts="shop")
+    run = play(ansible, LISTS, {NODES: {"topology": "chta"}}, hosts="shop", topology_hosts=True)
     assert (run.code, "topology 'chta': the inventory has no such topology" in run.text) == (2, True)
 
 
 @pytest.mark.long
-def test_topology_sees_the_variables_of_the_play_but_not_of_its_server(ansible: Ansible) -> None:
+def test_topology_sees_the_variables_of_the_play(ansible: Ansible) -> None:
     lookup = "{{ query('selfheal.cluster.nodes', 'chat') }}"
-    files = {"host_vars/web1.yml": "of_server: wrong", "group_vars/all.yml": f'{{env: prod, peers: "{lookup}"}}'}
+    files = {"group_vars/all.yml": f'{{env: prod, peers: "{lookup}"}}'}
     for name, text in files.items():
         (ansible.home / name).parent.mkdir()
         (ansible.home / name).write_text(text)
-    chat = {"chat": static("{{ env }}@{{ of_server | default('h') }}")}
+    chat = {"chat": static("{{ env }}@h")}
     tasks = [{NODES: {"topology": "chat"}}, {"debug": {"msg": lookup}}, {"debug": {"msg": "{{ hostvars.web1.peers }}"}}]
     run = play(ansible, chat, *tasks, vars={"env": "staging", "ansible_become": True, "ansible_connection": "ssh"}).ok()
-    assert [names(one) for one in results(run)] == [["staging@h"]] * 3
+    assert [names(one) for one in results(run)] == [["staging@h"], ["staging@h"], ["prod@h"]], "hostvars have no play"
 
 
 @pytest.mark.long
 def test_become_of_the_play_does_not_select_another_state(ansible: Ansible) -> None:
     task = {NODES: {"topology": "chat"}, "delegate_to": "chat"}
-    play(ansible, LISTS, task, become=True, become_exe="/bin/false", become_user="nobody").ok()
+    failing = {"become_exe": "/bin/false", "become_user": "nobody", "topology_hosts": True}
+    play(ansible, LISTS, task, become=True, **failing).ok()
     (ansible.home / "host_vars").mkdir()
     (ansible.home / "host_vars/chat.yml").write_text("ansible_become: true")
-    assert play(ansible, LISTS, task, become_exe="/bin/false", become_user="nobody").code
+    assert "become" in play(ansible, LISTS, task, **failing).text
+    assert "Set topology_hosts: true in the cluster file, and add delegate_to: chat" in play(ansible, LISTS, task).text
 
 
 @pytest.mark.long
@@ -207,7 +210,9 @@ def test_task_that_cannot_run_as_the_topology_does_is_refused(ansible: Ansible) 
     (ansible.home / "host_vars/shop.yml").write_text("{ansible_connection: ssh, ansible_ssh_executable: /bin/false}")
     refused = {
         "Add delegate_to: shop to this task": {MEMBERSHIP: {"topology": "shop"}},
-        "nodes_info with delegate_to: shop": {"debug": {"msg": "{{ query('selfheal.cluster.nodes', 'shop') }}"}},
+        "Use the module selfheal.cluster.nodes_info": {
+            "debug": {"msg": "{{ query('selfheal.cluster.nodes', 'shop') }}"}
+        },
         "cannot be delegated to web1": {MEMBERSHIP: {"topology": "chat"}, "delegate_to": "web1"},
         "async needs the topology's host. Add delegate_to: chat": {MEMBERSHIP: {"topology": "chat"}, "async": 60},
         "config: cannot be set": {MEMBERSHIP: {"topology": "chat", "config": {"nodes": ["a@h"]}}},
@@ -224,10 +229,32 @@ def test_task_that_cannot_run_as_the_topology_does_is_refused(ansible: Ansible) 
     }
     delegated = {MEMBERSHIP: {"topology": "shop"}, "delegate_to": "shop"}
     tasks = [{**task, "ignore_errors": True} for task in refused.values()]
-    run = play(ansible, {**LISTS, "bad": {}}, *tasks, delegated)
+    run = play(ansible, {**LISTS, "bad": {}}, *tasks, delegated, topology_hosts=True)
     for expected, result in zip(refused, results(run)[: len(refused)], strict=True):
         assert expected in result["msg"]
     assert "fatal: [web1 -> shop]: UNREACHABLE" in run.output
     task = {NODES: {"topology": "chat"}}
     assert "use -c instead" in play(ansible, LISTS, task, flags=("-e", "ansible_connection=ssh")).text
     play(ansible, LISTS, task, flags=("-c", "ssh")).ok()
+
+
+@pytest.mark.long
+def test_task_with_its_own_strategy_obeys_the_pause_of_its_namesake_or_fails(ansible: Ansible) -> None:
+    with beams(2) as nodes:
+        chat = {"chat": static_mesh(nodes, memory=str(ansible.home / "shared"))}
+        ansible.playbook("selfheal.cluster.pause", "-i", str(write(ansible.home, chat)), "-e", "for=1h").ok()
+        own = {MEMBERSHIP: static_mesh(nodes, topology="chat")}
+        variables = {f"topology_{key}": value for key, value in static_mesh(nodes).items()}
+        role = {"import_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology": "chat", **variables}}
+        for task in (own, role):
+            assert "runs on web1, so it would not see a pause" in play(ansible, chat, task).text
+        assert {one["reason"] for one in results(play(ansible, chat, own, hosts="localhost").ok())[0]["refused"]} == {
+            "paused"
+        }
+        stateless = {MEMBERSHIP: {**own[MEMBERSHIP], "memory": "none"}}
+        assert "runs with another memory" in play(ansible, chat, stateless, hosts="localhost").text
+        assert not nodes[0].peers()
+
+        renamed = {MEMBERSHIP: static_mesh(nodes, topology="other")}
+        assert "UNREACHABLE" in play(ansible, chat, renamed).output, "a task with another name keeps its machine"
+        play(ansible, chat, {"selfheal.cluster.membership_info": own[MEMBERSHIP]}, hosts="localhost").ok()

@@ -49,7 +49,7 @@ def test_kubeconfig_of_a_play_never_heals_the_default_cluster(ansible):
         play(ansible, "localhost", environment, HEAL, ROLE).ok()
         assert (is_whole(nodes[2:]), nodes[0].peers()) == (True, set())
 
-        advised = [{**task, "environment": environment} for task in (LIST, LOOKUP)]
+        advised = [{**LIST, "environment": environment}, {**LOOKUP, "delegate_to": "localhost"}]
         assert (
             listed(play(ansible, "web1", environment, *advised, {**LIST, "delegate_to": "localhost"}))
             == [of_staging] * 3

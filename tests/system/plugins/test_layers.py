@@ -9,9 +9,11 @@ import pytest
 
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import beams, is_whole, join, static_mesh
+from tests.harness.messages import mentions
 
 HEAL = {"selfheal.cluster.membership": {"topology": "chat"}}
 ROLE = {"import_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology_name": "chat"}}
+RESULT = {"set_fact": {"refused": "{{ converge_result.refused }}"}}
 OF_FILE = {"absent_for": 0, "scope": ["app@*"], "confirmation_interval": 0.1}
 KEEP = {"topology_policy": {"prune": False}}
 OTHER = {"topology_policy": {"max_prune": 2, "protect": ["10.9.9.9"], "prune": None}}
@@ -25,8 +27,8 @@ def nodes():
         yield started
 
 
-def prepare(ansible, nodes, files, policy=OF_FILE):
-    write(ansible.home, {"chat": static_mesh(nodes[:2], policy=policy)}, discover=False)
+def prepare(ansible, nodes, files, policy=OF_FILE, **options):
+    write(ansible.home, {"chat": static_mesh(nodes[:2], policy=policy)}, discover=False, **options)
     (ansible.home / "hosts").write_text("[web]\nweb1 ansible_connection=ssh ansible_ssh_executable=/bin/false")
     for name, content in files.items():
         (ansible.home / name).parent.mkdir(parents=True, exist_ok=True)
@@ -38,9 +40,8 @@ def check(ansible, plays, *flags):
 
 
 def refusals(run):
-    return [
-        [one["reason"] for one in line["result"]["refused"]] for line in run.ok().results if "refused" in line["result"]
-    ]
+    results = (line["result"].get("ansible_facts", line["result"]) for line in run.ok().results)
+    return [[one["reason"] for one in result["refused"]] for result in results if "refused" in result]
 
 
 def play(*tasks, hosts="web", **keywords):
@@ -49,10 +50,9 @@ def play(*tasks, hosts="web", **keywords):
 
 def test_limit_in_group_vars_holds_beside_the_policy_of_the_cluster_file(ansible, nodes):
     prepare(ansible, nodes, {"group_vars/topologies.yml": {"topology_policy": {"prune": False}}})
-    plays = [{"import_playbook": "selfheal.cluster.converge"}, play(HEAL, ROLE), play(HEAL, hosts="chat")]
-    run = ansible.playbook(plays, "-i", "hosts", "-i", "app.cluster.yml")
-    assert (refusals(run), is_whole(nodes)) == ([["prune_off"]] * len(refusals(run)), True)
-    assert len(refusals(run)) >= 4
+    for plays in ("selfheal.cluster.converge", [play(HEAL)], [play(ROLE, RESULT)]):
+        run = ansible.playbook(plays, "-i", "hosts", "-i", "app.cluster.yml")
+        assert (refusals(run)[-1], is_whole(nodes)) == (["prune_off"], True)
     lifted = check(ansible, [play(HEAL)], "-e", json.dumps({"topology_policy": {"prune": True}}))
     assert lifted.ok().results[0]["result"]["pruned"], "a later layer can still change a key on purpose"
 
@@ -65,9 +65,8 @@ def test_limit_in_group_vars_holds_beside_the_policy_of_the_cluster_file(ansible
         "directory",
         "file",
         "host_vars",
-        "vars",
-        "vars_files",
-        "defaults",
+        "include",
+        "role",
         "block",
         "module_defaults",
         "extra",
@@ -83,21 +82,61 @@ def test_protect_from_any_place_survives_all_other_places(ansible, nodes, place)
         "group_vars/topologies/a.yml": layer("directory"),
         "group_vars/topologies/b.yml": {"topology_policy": "{{ {'max_prune': 2} }}"},
         "host_vars/chat.yml": layer("host_vars"),
-        "roles/mine/defaults/main.yml": layer("defaults"),
-        "more.yml": layer("vars_files"),
         "extra.yml": layer("extra"),
     }
-    prepare(ansible, nodes, files, {**OF_FILE, "protect": layer("file")["topology_policy"]["protect"]})
     task = {"selfheal.cluster.membership": {"topology": "chat", "policy": OTHER["topology_policy"]}, "vars": OTHER}
+    files["roles/mine/tasks/main.yml"] = [{"include_tasks": "inner.yml", "vars": layer("include")}]
+    files["roles/mine/tasks/inner.yml"] = [{"block": [task], "vars": layer("block")}]
     keywords = {
-        "vars": layer("vars"),
-        "vars_files": ["more.yml"],
-        "roles": ["mine"],
+        "roles": [{"role": "mine", **layer("role")}],
         "module_defaults": {"group/selfheal.cluster.cluster": {"policy": layer("module_defaults")["topology_policy"]}},
     }
-    plays = [play({"block": [task], "vars": layer("block")}, hosts=hosts, **keywords) for hosts in ("web", "chat")]
-    run = check(ansible, plays, "-e", "@extra.yml", "-e", json.dumps(OTHER)).ok()
-    assert [bool(line["result"]["pruned"]) for line in run.results] == [place is None] * 2
+    of_file = {**OF_FILE, "protect": layer("file")["topology_policy"]["protect"]}
+    for has_host, hosts in ((None, "web"), (True, "chat")):
+        prepare(ansible, nodes, files, of_file, topology_hosts=has_host)
+        run = check(ansible, [play(hosts=hosts, **keywords)], "-e", "@extra.yml", "-e", json.dumps(OTHER)).ok()
+        assert bool(run.results[-1]["result"]["pruned"]) == (place is None)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("keywords", "place"),
+    [
+        ({"vars": KEEP}, "in the vars of the play"),
+        ({"vars_files": ["keep.yml"]}, "in the play's vars_files"),
+        ({"pre_tasks": [{"set_fact": KEEP}, {"set_fact": OTHER}]}, "by set_fact or include_vars"),
+        ({"pre_tasks": [{"include_vars": "keep.yml"}]}, "by set_fact or include_vars"),
+        ({"roles": ["defaults"]}, "in the role defaults"),
+        ({"roles": ["vars"]}, "in the role vars"),
+        ({"hosts": "kept"}, "for the group kept"),
+    ],
+)
+def test_limit_in_any_other_place_is_refused_even_if_a_later_place_hides_it(ansible, nodes, keywords, place):
+    files = {"keep.yml": KEEP, "roles/defaults/defaults/main.yml": KEEP, "roles/vars/vars/main.yml": KEEP}
+    files |= {"group_vars/all.yml": OTHER, "group_vars/kept.yml": KEEP, "kept.json": {"kept": {"hosts": {"db": {}}}}}
+    prepare(ansible, nodes, files)
+    for task in (HEAL, ROLE):
+        run = check(ansible, [play(task, **keywords)], "-i", "kept.json", "-e", json.dumps(OTHER))
+        assert (run.code, mentions(run.text, "topology_policy: is set", place, "host_vars/chat")) == (2, True), (
+            run.output
+        )
+
+
+@pytest.mark.long
+def test_vars_of_import_playbook_are_refused(ansible, nodes):
+    prepare(ansible, nodes, {}, topology_hosts=True)
+    run = check(ansible, [{"import_playbook": "selfheal.cluster.converge", "vars": KEEP}])
+    assert (run.code, "is set in the vars of the play or of import_playbook" in run.text) == (2, True)
+
+
+@pytest.mark.long
+def test_template_in_the_call_sees_the_variables_of_the_plays_host(ansible, nodes):
+    prepare(ansible, nodes, {"group_vars/web.yml": {"limits": {"prune": False}}, "group_vars/all.yml": {"limits": {}}})
+    limited = {"topology_policy": "{{ limits }}"}
+    role = {"role": "selfheal.cluster.converge", "topology": "chat", **limited}
+    assert (
+        refusals(check(ansible, [play({**HEAL, "vars": limited}), play(RESULT, roles=[role])])) == [["prune_off"]] * 2
+    )
 
 
 @pytest.mark.long
@@ -124,16 +163,17 @@ def test_policy_of_one_inventory_survives_that_of_the_next(ansible, nodes):
 
 @pytest.mark.long
 def test_policy_that_a_role_has_for_another_topology_does_not_apply(ansible, nodes):
-    prepare(ansible, nodes, {"roles/other/tasks/main.yml": []}, {**OF_FILE, "prune": False})
+    files = {"roles/other/tasks/main.yml": [], "roles/other/defaults/main.yml": {"topology_policy": {"prune": True}}}
+    prepare(ansible, nodes, files, {**OF_FILE, "prune": False})
     other = {"role": "other", "vars": {"topology_name": "shop", "topology_policy": {"prune": True}}}
     own = {"role": "selfheal.cluster.converge", "vars": {"topology_name": "chat"}}
-    assert set(map(tuple, refusals(check(ansible, [play(HEAL, roles=[own, other])])))) == {("prune_off",)}
+    assert set(map(tuple, refusals(check(ansible, [play(HEAL, RESULT, roles=[own, other])])))) == {("prune_off",)}
 
 
 @pytest.mark.long
 def test_policy_of_a_server_is_refused_instead_of_ignored(ansible, nodes):
     prepare(ansible, nodes, {"group_vars/web.yml": {"topology_policy": {"prune": False}}})
-    assert "topology_policy: is set for the host web1" in check(ansible, [play(HEAL)]).text
+    assert "topology_policy: is set for the group web" in check(ansible, [play(HEAL)]).text
     (ansible.home / "group_vars/web.yml").rename(ansible.home / "group_vars/topologies.yml")
     assert refusals(check(ansible, [play(HEAL)])) == [["prune_off"]]
     prepare(ansible, nodes, {"host_vars/web1.yml": {"topology_file": "lab.svg"}})
@@ -146,14 +186,14 @@ def test_policy_of_a_server_is_refused_instead_of_ignored(ansible, nodes):
 @pytest.mark.long
 def test_key_for_other_drivers_is_accepted_from_a_group_and_refused_from_the_topology_itself(ansible, nodes):
     drain = {"drain": True, "prune": False}
-    plays = [{"import_playbook": "selfheal.cluster.converge"}, play(HEAL, ROLE)]
+    runs = ["selfheal.cluster.converge", [play(HEAL, ROLE, RESULT)]]
     prepare(ansible, nodes, {"group_vars/topologies.yml": {"topology_policy": drain}})
-    run = check(ansible, plays)
-    assert (refusals(run)[-1], "policy.drain" in run.text) == (["prune_off"], False)
+    for run in (check(ansible, one) for one in runs):
+        assert (refusals(run)[-1], "policy.drain" in run.text) == (["prune_off"], False)
     refusal = "policy.drain: has no effect with driver 'erlang'"
     of_task = {"selfheal.cluster.membership": {"topology": "chat", "policy": drain}}
     assert refusal in check(ansible, [play(of_task)]).text
     prepare(ansible, nodes, {}, {**OF_FILE, **drain})
-    for one in plays:
-        run = check(ansible, [one])
+    for one in runs:
+        run = check(ansible, one)
         assert (run.code != 0, refusal in run.text) == (True, True)

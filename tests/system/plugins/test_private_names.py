@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tests that the collection still works if ansible-core or a library renames the private names that it uses."""
+"""Tests that the collection patches nothing in Ansible, and fails clearly if a private name that it reads is gone."""
 
 import ast
 import re
@@ -11,21 +11,26 @@ from pathlib import Path
 
 import ansible as ansible_core
 import pytest
+from ansible.inventory.data import InventoryData
+from ansible.inventory.manager import InventoryManager
+from ansible.vars.manager import VariableManager
 from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import remove_kubernetes_key_files
 
-from tests.harness.ansible.command import AS_MODULE, RUNNER, Ansible
-from tests.harness.ansible.inventories import write
-from tests.harness.erlang.beam import COOKIE, beams, is_whole
+from tests.harness.ansible.command import AS_MODULE, Ansible
+from tests.harness.ansible.inventories import static, write
+from tests.harness.erlang.beam import beams, static_mesh
 from tests.harness.paths import ROOT
 
-USED = {"_verbosity", "_inventory", "_ds", "_run_is_verbose", "_handle_warnings_and_exception"}
-USED |= {"_evaluate_patterns", "_subset", "_parent", "_uuid", "_getframe", "_tqm", "_stats"}
+READ = {"_inventory", "_variable_manager", "_vars_cache", "_nonpersistent_fact_cache", "_parent", "_uuid", "_verbosity"}
+"""The names without which a run fails."""
+USED = READ | {"_run_is_verbose", "_handle_warnings_and_exception", "_ds", "_getframe", "_tqm", "_stats"}
 FOR_SUBCLASSES = {
     *("_task", "_templar", "_loader", "_connection", "_execute_module"),
     *("_read_config_data", "_cache", "_vars", "_compose", "_set_composite_vars"),
     *("_add_host_to_composed_groups", "_add_host_to_keyed_groups"),
 }
 """The underscore names that Ansible's developer guide documents for action and inventory plugins."""
+READERS = ("getattr", "hasattr", "setattr", "_read")
 STANDARD_LIBRARY = {"_replace", "_asdict", "_fields", "_make", "_exit", "_value_"}
 """The underscore names that Python documents."""
 
@@ -57,7 +62,7 @@ def foreign_private_names(tree: ast.AST, own_classes: list[ast.ClassDef]) -> set
                 foreign.update(*(f"{getattr(node, 'module', '')}.{one.name}".split(".") for one in node.names))
         elif isinstance(node, ast.Attribute):
             used.add(node.attr)
-        elif isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("getattr", "hasattr", "setattr"):
+        elif isinstance(node, ast.Call) and getattr(node.func, "id", "") in READERS and node.args[1:]:
             used.add(node.args[1].value if isinstance(node.args[1], ast.Constant) else "")
         elif isinstance(node, ast.ClassDef):
             own |= inherited(node)
@@ -94,7 +99,64 @@ def test_private_names_of_other_packages_are_used_in_only_one_file() -> None:
         documented = STANDARD_LIBRARY if "module_utils" in file.parts else STANDARD_LIBRARY | FOR_SUBCLASSES
         if names := foreign_private_names(tree, classes) - documented:
             found[file.name] = names
-    assert found == {"_private_api.py": {*USED, "_cleanup_temp_files"}}
+    assert found.keys() == {"_private_api.py"}
+    assert found["_private_api.py"] <= {*USED, "_cleanup_temp_files"}
+
+
+def list_patches(text: str) -> list[str]:
+    """Return each statement that changes a class, a module or a method of Ansible, or uses its internals."""
+    tree = ast.parse(text)
+    imports = [node for node in ast.walk(tree) if isinstance(node, ast.Import | ast.ImportFrom)]
+    foreign = {
+        (one.asname or one.name).partition(".")[0]
+        for node in imports
+        for one in node.names
+        if (getattr(node, "module", None) or one.name).partition(".")[0] == "ansible"
+    }
+    assignments = [node for node in ast.walk(tree) if isinstance(node, ast.Assign | ast.AnnAssign) and node.value]
+    for node in assignments:  # an alias, as in cls: Any = InventoryManager
+        if ast.unparse(node.value) in foreign or ast.unparse(node.value).startswith("sys.modules"):
+            foreign.update(map(ast.unparse, node.targets if isinstance(node, ast.Assign) else [node.target]))
+    found = []
+    for node in ast.walk(tree):
+        source = ast.unparse(node) if isinstance(node, ast.Attribute | ast.Call | ast.Constant | ast.alias) else ""
+        if isinstance(node, ast.Attribute) and not isinstance(node.ctx, ast.Load):
+            is_patch = (
+                re.split(r"\W", source)[0] in foreign or source.startswith("sys.modules") or node.attr in OF_INVENTORY
+            )
+        else:
+            is_patch = source.startswith(("setattr(", "delattr(", "'ansible._internal", "ansible._internal"))
+        if is_patch or (isinstance(node, ast.ImportFrom) and "ansible._internal" in (node.module or "")):
+            found.append(source or ast.unparse(node))
+    return found
+
+
+MANAGERS = (InventoryData, InventoryManager, VariableManager)
+OF_INVENTORY = {"hosts", "implicit", *(name for one in MANAGERS for name in vars(one) if callable(getattr(one, name)))}
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "from ansible.inventory.manager import InventoryManager as M\nM.other = f",
+        "from ansible.utils import vars\nalias: Any = vars\nalias.merge_hash = f",
+        "sys.modules['ansible.constants'].DEFAULT_HASH_BEHAVIOUR = 'merge'",
+        "inventory.reconcile_inventory = f",
+        "inventory.hosts = Hosts()",
+        "setattr(manager, name, f)",
+        "from ansible._internal._task import TaskContext",
+        "sys.modules['ansible._internal._task'].TaskContext",
+    ],
+)
+def test_each_way_to_patch_ansible_is_detected(code: str) -> None:
+    assert list_patches(code)
+
+
+def test_no_plugin_patches_ansible_except_to_hide_messages() -> None:
+    files = [file for top in ("plugins", "extensions") for file in (ROOT / top).rglob("*.py")]
+    texts = {file: text for file in files if re.search(r"\bansible\b", text := file.read_text(), re.IGNORECASE)}
+    found = {file.name: patches for file, text in texts.items() if (patches := list_patches(text))}
+    assert found == {"_private_api.py": ["setattr(display, method, record)", "delattr(display, method)"]}
 
 
 @pytest.mark.parametrize("is_renamed", [False, True])
@@ -112,39 +174,24 @@ def test_kubernetes_key_files_are_deleted_or_left_in_the_given_directory(
     assert tempfile.gettempdir() != str(tmp_path)
 
 
-@pytest.fixture(scope="module")
-def renamed_core(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Return a copy of ansible-core in which the private names in use, and ``_no_log_values``, are renamed."""
-    place = tmp_path_factory.mktemp("core")
-    shutil.copytree(Path(ansible_core.__file__).parent, place / "ansible", ignore=shutil.ignore_patterns("*.pyc"))
-    names = re.compile(rf"""(?<=[.'"])({"|".join((*USED, "_no_log_values"))})\b|(?<=def )({"|".join(USED)})\b""")
-    renamed = set()
-    for file in place.rglob("*.py"):
-        text = file.read_text()
-        renamed |= {match[0] for match in names.finditer(text)}
-        file.write_text(names.sub(r"\g<0>_renamed", text))
-    assert renamed >= USED
-    return place
-
-
 @pytest.mark.extended
-def test_each_private_ansible_api_has_a_fallback(ansible: Ansible, tmp_path: Path, renamed_core: Path) -> None:
+@pytest.mark.parametrize("name", sorted(READ))
+def test_private_name_that_is_gone_is_a_clear_error_and_changes_nothing(
+    ansible: Ansible, tmp_path: Path, name: str
+) -> None:
+    place = tmp_path / "core"
+    shutil.copytree(Path(ansible_core.__file__).parent, place / "ansible", ignore=shutil.ignore_patterns("*.pyc"))
+    for file in place.rglob("*.py"):
+        file.write_text(re.sub(rf"""(?<=[.'"]){name}\b""", r"\g<0>_renamed", file.read_text()))
     ansible.forks = False
-    settings = {"PYTHONPATH": str(renamed_core), "ANSIBLE_STDOUT_CALLBACK": "selfheal.cluster.summary"}
-    assert str(renamed_core) in ansible.run("ansible", "--version", **settings).stdout
     with beams(2) as nodes:
-        chat = {"strategy": "static", "config": {"nodes": [node.name for node in nodes]}}
-        access = {"cookie": COOKIE, "port": nodes[0].port}
-        file = write(tmp_path, {"chat": chat, "broken": {**chat, "max_rounds": 0}})
-        imported = {"import_playbook": "selfheal.cluster.converge", "vars": {"topology_driver_config": access}}
-        run = ansible.playbook([imported], "-i", str(file), **settings)
-        assert run.code == 2, run.output
-        assert is_whole(nodes), run.output
-        assert not any(line["action"] == RUNNER for line in run.results), "without _inventory, each has its own task"
-        assert re.search(r"^chat +whole", run.stdout, re.MULTILINE), run.output
-        assert "max_rounds: 0 is less than 1" in run.stdout
-
-        read = {"selfheal.cluster.membership_info": {**chat, "driver_config": access}, "register": "found"}
-        tasks = [{**read, "failed_when": "not found.converged", **way} for way in ({}, AS_MODULE)]
-        run = ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}], "-vvv", **settings).ok()
-        assert COOKIE not in run.output
+        (tmp_path / "hosts").write_text("web[1:2]")
+        flags = "-i", "hosts", "-i", str(write(tmp_path, {"chat": static_mesh(nodes)}))
+        as_module = {"selfheal.cluster.nodes_info": static("a@127.0.0.1"), **AS_MODULE}
+        plays = [
+            {"hosts": "localhost", "gather_facts": False, "tasks": [as_module]},
+            {"hosts": "all", "gather_facts": False, "tasks": [{"selfheal.cluster.membership": {"topology": "chat"}}]},
+        ]
+        run = ansible.playbook(plays, *flags, PYTHONPATH=str(place))
+        assert (run.code, f"has no attribute {name}. Upgrade the collection" in run.text) == (2, True), run.output
+        assert not nodes[0].peers()

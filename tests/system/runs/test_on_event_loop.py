@@ -67,7 +67,8 @@ def test_hook_runs_during_the_loop_with_its_inventory_variables_and_vault(hooked
 
 def _play(of_play, **keywords):
     block = {"block": [{"ansible.builtin.include_role": {"name": "selfheal.cluster.converge"}}], **keywords}
-    return [{"hosts": "topologies", "gather_facts": False, "connection": of_play, "tasks": [block]}]
+    block["vars"] = {"topology": "chat"}
+    return [{"hosts": "localhost", "gather_facts": False, "connection": of_play, "tasks": [block]}]
 
 
 @pytest.mark.parametrize(
@@ -244,6 +245,7 @@ def test_loop_in_the_users_own_play_passes_its_variables_or_says_that_it_deliver
     hooked.write("plays/group_vars/all.yml", {"word": "hello", "more": "the task's own variable wins"})
     greeting = {"name_of_node": "{{ converge_event.node }}", "ansible_user": "deploy"}
     play = {"hosts": "topologies", "gather_facts": False, "vars": greeting, "roles": ["selfheal.cluster.converge"]}
+    hooked.options["topology_hosts"] = True
     hooked.write("plays/site.yml", [play])
     with beams(3) as nodes:
         _start_with_one(hooked, nodes[:2])

@@ -33,7 +33,7 @@ def _apply(ansible: Ansible, variables: dict[str, Any], *arguments: str) -> Run:
 
 
 def _line(run: Run) -> str:
-    return str(run.ok().of("localhost", "ansible.builtin.debug")["msg"])
+    return str(run.ok().of("localhost", "selfheal.cluster.role_step")["msg"])
 
 
 def test_role_converges_a_topology_defined_by_variables(ansible: Ansible) -> None:

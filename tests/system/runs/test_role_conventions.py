@@ -20,7 +20,15 @@ pytestmark = pytest.mark.long
 
 
 def play(*tasks: dict[str, Any], **keywords: Any) -> list[dict[str, Any]]:
-    return [{"hosts": "topologies", "gather_facts": False, "tasks": list(tasks), **keywords}]
+    return [
+        {
+            "hosts": "localhost",
+            "gather_facts": False,
+            "vars": {"topology_name": "chat"},
+            "tasks": list(tasks),
+            **keywords,
+        }
+    ]
 
 
 def show(expression: str) -> dict[str, Any]:
@@ -57,7 +65,10 @@ def test_error_line_and_rescue_section_have_the_cause(hooked: Project) -> None:
 
 def test_error_line_has_the_cause_if_the_discovery_for_task_files_cannot_start(hooked: Project) -> None:
     define_task_files(hooked, {"debug": {}})
-    run = hooked.run("-e", "ansible_python_interpreter=/nowhere/python", playbook=play({"import_role": ROLE}))
+    with (hooked.home / "app.cluster.yml").open("a") as file:
+        file.write("topology_hosts: true\n")
+    plays = play({"import_role": ROLE}, hosts="chat")
+    run = hooked.run("-e", "ansible_python_interpreter=/nowhere/python", playbook=plays)
     assert run.code == 2
     assert re.search("discovery failed, so nothing was changed: .*/nowhere/python", errors(run)[-1]), run.output
 
@@ -98,8 +109,10 @@ def test_role_obeys_ignore_unreachable(hooked: Project) -> None:
     (hooked.home / "ssh").chmod(0o755)
     remote = ("-e", f"ansible_connection=ssh ansible_ssh_executable={hooked.home}/ssh")
     with beams(1) as nodes:
+        hooked.options["topology_hosts"] = True
         hooked.define(nodes, on_event=None)
-        plays = play({"import_role": ROLE}, show("converge_result is unreachable"), ignore_unreachable=True)
+        tasks = {"import_role": ROLE}, show("converge_result is unreachable")
+        plays = play(*tasks, hosts="chat", ignore_unreachable=True)
         assert shown(hooked.run(*remote, playbook=plays).ok()) == [True]
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
 
-ROLE = {"role": "selfheal.cluster.converge", "topology_name": "chat"}
+ROLE = {"role": "selfheal.cluster.converge", "topology": "chat"}
 NO_SSH = "ansible_connection=ssh ansible_ssh_executable=/bin/false"
 SHOW = {"name": "afterwards", "debug": {"msg": "{{ converge_result.verdict }}"}}
 
@@ -57,9 +57,8 @@ def test_connection_variables_of_the_play_apply_only_to_its_servers(hooked, has_
         "ansible_ssh_executable": "/bin/false",
     }
     with beams(2) as nodes:
+        hooked.options["topology_hosts"] = has_host
         hooked.define(nodes, on_join="join.yml", on_event=None)
-        with (hooked.home / "app.cluster.yml").open("a") as file:
-            file.write(f"topology_hosts: {has_host}\n")
         play(hooked, vars=of_play).ok()
         assert (is_whole(nodes), (hooked.home / "ran").exists(), (hooked.home / "wrong").exists()) == (
             True,
@@ -90,7 +89,7 @@ def test_failure_of_the_role_or_of_its_hook_stops_all_hosts(hooked):
         nodes[1].kill()
         run = play(hooked, roles=[{**ROLE, "topology_fail_on": ["not_whole"]}])
         assert (run.code, afterwards(run)) == (2, {})
-    assert "'chta': the inventory has no such topology" in play(hooked, roles=[{**ROLE, "topology_name": "chta"}]).text
+    assert "'chta': the inventory has no such topology" in play(hooked, roles=[{**ROLE, "topology": "chta"}]).text
 
 
 @pytest.mark.long
@@ -114,3 +113,55 @@ def test_loop_in_a_play_for_servers_delivers_its_events_at_once(hooked):
         hooked.write("own.yml", json.dumps([{"hosts": "web1", "gather_facts": False, "roles": [ROLE]}]))
         with hooked.loop("-i", "hosts", playbook="own.yml"):
             hooked.receiver.wait_for("joined", nodes[1].name)
+
+
+def test_healthy_role_has_three_tasks_and_a_failure_shows_its_cause_once(hooked):
+    with beams(2) as nodes:
+        hooked.define(nodes)
+        play(hooked).ok()
+        healthy = play(hooked, tasks=[]).ok()
+        assert (healthy.stdout.count("TASK ["), healthy.stdout.count("2 of 2 nodes in one cluster")) == (3, 1)
+        hooked.define(nodes, on_event=None, config={"argv": ["sh", "-c", "echo the list is $0 >&2; exit 1", "away"]})
+        for role, cause in ((ROLE, "the list is away"), ({**ROLE, "topology": "chta"}, "no such topology")):
+            failed = play(hooked, roles=[role])
+            # Ansible prints a failed task's message as an error, and again with the host.
+            assert (failed.code, failed.output.count(cause), failed.output.count("fatal: ")) == (2, 2, 3), failed.output
+
+
+@pytest.mark.long
+def test_variable_called_topology_outside_the_call_is_the_users_own(hooked):
+    with beams(1) as nodes:
+        hooked.define(nodes, on_event=None)
+        for own in ("ring", {"shape": "ring"}):
+            play(hooked, roles=[{"role": ROLE["role"], "topology_name": "chat"}], vars={"topology": own}).ok()
+        assert (
+            "topology_name or topology_strategy" in play(hooked, roles=[ROLE["role"]], vars={"topology": "chat"}).text
+        )
+
+
+@pytest.mark.long
+def test_report_shows_each_topology_that_the_role_has_run_for(hooked):
+    each = {"include_role": {"name": ROLE["role"]}, "vars": {"topology": "{{ item }}"}, "loop": ["chat", "shop"]}
+    report = {"import_role": {"name": "selfheal.cluster.report"}, "vars": {"report_page": f"{hooked.home}/page.html"}}
+    with beams(2) as nodes:
+        hooked.define(nodes[:1], on_event=None)
+        hooked.define(nodes[1:], "shop", on_event=None)
+        run = play(hooked, roles=[], tasks=[each, report]).ok()
+        assert run.of("web1", "selfheal.cluster.report_files")["statuses"] == {"chat": "whole", "shop": "whole"}
+        assert "no host of this play has a result" in play(hooked, roles=[], tasks=[report]).text
+
+
+@pytest.mark.long
+def test_task_files_run_on_the_controller_and_keep_the_limits_of_the_call(hooked):
+    views = {"a": ["b", "c"], "b": ["a", "c"], "c": ["a", "b"]}
+    hooked.write("list.yml", [{"command": "true"}, {"set_fact": {"converge_views": views}}])
+    hooked.write("change.yml", [{"command": f"touch {hooked.home}/changed"}])
+    hooked.write("group_vars/all.yml", {"may_prune": True})
+    hooked.write("group_vars/web.yml", {"may_prune": False})
+    files = {"list_nodes_tasks": "list.yml", "connect_tasks": "change.yml", "disconnect_tasks": "change.yml"}
+    policy = {"scope": ["*"], "absent_for": 0, "confirmation_interval": 0}
+    chat = {"strategy": "static", "config": {"nodes": ["a", "b"]}, "policy": policy, **files}
+    hooked.write("app.cluster.yml", {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": chat}})
+    refusal = {"name": "afterwards", "debug": {"msg": "{{ converge_result.refused[0].reason }}"}}
+    run = play(hooked, roles=[{**ROLE, "topology_policy": {"prune": "{{ may_prune }}"}}], tasks=[refusal]).ok()
+    assert (set(afterwards(run).values()), (hooked.home / "changed").exists()) == ({"prune_off"}, False)

@@ -273,4 +273,4 @@ def test_module_and_inventory_discover_gossiping_nodes(nodes: list[Beam], port: 
     assert [(node["name"], node["address"], node["attributes"]) for node in result["nodes"]] == [
         (node.name, node.address, {"heard_from": [LOOPBACK]}) for node in nodes
     ]
-    assert {f"chat.{node.name}" for node in nodes} < set(hosts)
+    assert {f"chat.{node.name}" for node in nodes} == set(hosts)

@@ -43,9 +43,24 @@ class CallbackModule(CallbackBase):
         results = {result.host.name: own}
         if "pending" in own:
             results, line["action"] = {host: json.loads(one) for host, one in own["topologies"].items()}, "runner"
+        lines = [{"host": host, **line, "result": one} for host, one in results.items()]
         with open(os.environ["RESULTS_FILE"], "a") as file:
-            for host, one in results.items():
-                file.write(json.dumps({"host": host, **line, "result": one}, default=str) + "\n")
+            file.writelines(json.dumps(one, default=str) + "\n" for one in (*lines, *self._of_role(result, line)))
+
+    def _of_role(self, result: Any, line: dict[str, Any]) -> list[dict[str, Any]]:
+        """Return a line for the module that a step of the role has run. Its result is only in a variable."""
+        host, options = result.host.name, result.task.args
+        if result.task.action != "selfheal.cluster.role_step" or "module" not in options or result.is_failed():
+            return []
+        variables = self._variables._nonpersistent_fact_cache[host]
+        role = variables["__converge"]
+        if options["step"] == "start" and (role["host"] != host or role["has_task_files"]):
+            return []
+        own = variables[options.get("into", "converge_result")]
+        return [{"host": host, **line, "action": f"selfheal.cluster.{options['module']}", "result": own}]
+
+    def v2_playbook_on_play_start(self, play: Any) -> None:
+        self._variables = play.get_variable_manager()
 
     v2_runner_on_ok = _write
     v2_runner_on_failed = _write

@@ -135,7 +135,9 @@ def options_of(role: str) -> set[str]:
 
 def test_known_variables_match_the_argument_specs_of_the_roles() -> None:
     set_by_inventory = {"topology_file", "topology_problem"}
-    assert options_of("converge") | set_by_inventory == TOPOLOGY | ROLE_VARIABLES["converge"] & options_of("converge")
+    assert options_of("converge") - {"topology"} | set_by_inventory == TOPOLOGY | ROLE_VARIABLES[
+        "converge"
+    ] & options_of("converge")
     assert {"converge_remove", "converge_policy_override", "converge_default_memory"} <= options_of("converge")
     assert options_of("report") == ROLE_VARIABLES["report"]
     assert options_of("schedule") | {"schedule_hosts"} == ROLE_VARIABLES["schedule"]
