@@ -16,8 +16,8 @@ breaking_changes:
     run, set ``ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true``. A group ``cluster_<topology>`` that already has your hosts is refused.
   - >-
     The settings of a cluster file's topology come from the file, from the inventory's variables for ``all``, ``topologies`` and its
-    name, and from the call. A ``topology_`` variable in a play, in ``vars_files``, in ``set_fact``, in a role's files or in the ``vars`` of
-    ``import_playbook`` is refused. Move it to one of those places.
+    name, and from the call. A ``topology_`` variable in a play, in ``vars_files``, in ``set_fact``, in a role's files, in your servers' variables
+    or in the ``vars`` of ``import_playbook`` is refused. Move it to one of those places.
   - >-
     A task fails if a template of its topology uses a variable that has another value for the play's host. Give both the same value, or
     add the variable to ``own_variables``.
@@ -37,5 +37,7 @@ bugfixes:
     nodes inventory - a cluster file no longer changes other plays. It could run a play for a missing group on the controller, put machines
     into a group of ``constructed``, run ``all`` on the nodes if another inventory failed, and hide ``host_vars`` that a play had written.
   - Templates in the options of a task or of the role see the variables of the play's host, so a limit such as ``prune`` is not lost.
+  - converge role - its hooks no longer run on another machine that the inventory calls ``localhost`` or ``127.0.0.1``. The role fails instead.
+  - converge role - with the strategy ``free``, the hook ``on_event`` gets each event once.
   - nodes inventory - it looks up at most 100 host names of your inventory in DNS.
   - A task whose topology needs a cluster file that the run lacks, as in another AWX project, names that cause.

@@ -26,7 +26,7 @@ from ..plugin_utils._topology.caller import Caller, Kind
 from ..plugin_utils._topology.definition import TopologyDefinition
 from ..plugin_utils._topology.find import resolve
 from ..plugin_utils._topology.module_defaults import read_module_defaults, with_module_defaults
-lazy from ..plugin_utils._actions.user_tasks import write_wrappers  # most runs have no task of the user's
+lazy from ..plugin_utils._actions.user_tasks import check_controller, write_wrappers  # most runs have no hook
 lazy from ..plugin_utils._hooks.located_events import begin_hooks, end_hooks
 lazy from ..plugin_utils._task_files.options import OPTIONS_OF_CHANGES, OPTIONS_OF_TOPOLOGY, next_step_from_options
 
@@ -96,6 +96,8 @@ class ActionModule(ModuleAction):
         needs_fork = not (self.is_read_only or topology.is_in_other_play or self._task.args.get("has_run"))
         if problem := topology.variables.get("topology_problem") or options.describe_invalid_options(needs_fork):
             raise TopologyError(problem)
+        if topology.is_in_other_play and (options.has_task_files or (options.has_hooks and not self.is_read_only)):
+            check_controller(topology)
         return options
 
     def _run_catching_errors(self, job: Job) -> Result:

@@ -13,6 +13,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from jinja2 import pass_context
 
 from ..module_utils._io.awx_job import current_awx_job
+from ..module_utils._model.names import abbreviate_names
 from ..plugin_utils._inventory.cluster_file import ADD_HOST, DEFINITION_GROUP_PREFIX
 from ..plugin_utils._inventory.extra_vars import describe_dropped_words
 from ..plugin_utils._inventory.playbooks import is_own_playbook
@@ -80,7 +81,7 @@ def why_play_has_no_topologies(
     if missing:
         return f"The inventory {absent}."
     if limit and not set(topologies).intersection(inside):
-        return f"The inventory has no topologies inside --limit {limit}."
+        return f"The inventory has no topologies inside --limit {limit}. It has {abbreviate_names(topologies)}."
     return ""
 
 

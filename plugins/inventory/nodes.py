@@ -193,7 +193,6 @@ from ..plugin_utils._inventory.cluster_file import (
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.machines import DISCOVERED_VARIABLE
-from ..plugin_utils._inventory.named_hosts import NamedHosts
 from ..plugin_utils._inventory.other_inventories import IS_READING_GROUPS, OtherInventories
 from ..plugin_utils._inventory.placement import Placement
 from ..plugin_utils._inventory.playbooks import describe_play_without_hosts, list_plays_of_run, needs_topology_hosts
@@ -212,6 +211,7 @@ from ..plugin_utils._inventory.source_options import (
     without_secrets,
 )
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host_vars, keep_topologies
+lazy from ..plugin_utils._inventory.named_hosts import NamedHosts  # most runs add no node
 
 type _Nodes = list[dict[str, Any]]
 _MAX_CONCURRENT_DISCOVERIES = 8
@@ -255,7 +255,6 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             return  # it is named beside the directory that has it
         self._path, self._problems = path, InventoryProblems(path)
         self._others = OtherInventories(self.inventory, loader, path)
-        self._named_hosts = NamedHosts(self.inventory, self._others, self.templar)
         self._variables: dict[str, Mapping[str, Any]] = {}
         try:
             self._read_cluster_file(path, cache)
@@ -280,6 +279,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._stop_plays_without_hosts(has_hosts, has_nodes)
         topologies = self._add_topologies(path, has_hosts)
         if has_nodes:
+            self._named_hosts = NamedHosts(self.inventory, self._others, self.templar)
             nodes_by_topology = self._fetch_nodes(topologies, path, cache)
             for topology in filter(nodes_by_topology.__contains__, topologies):  # in the order of the file
                 self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])

@@ -58,6 +58,7 @@ _QUESTIONS: dict[str, dict[str, str | None]] = {
     },
     "How many clusters can one run manage?": {
         "Converge one topology": "ping",
+        "Converge with the role, by name: CPU time": "the module",
         "Converge with the role: CPU time": "one debug task per topology",
         "Converge a fleet": "one debug task per topology",
         "Converge a large fleet": "a tenth of the topologies",

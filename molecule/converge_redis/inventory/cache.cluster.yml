@@ -3,6 +3,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 plugin: selfheal.cluster.nodes
+topology_hosts: true  # Molecule imports the collection's playbooks
 topologies:
   cache:
     strategy: static

@@ -4,6 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 plugin: selfheal.cluster.nodes
 discover: false
+topology_hosts: true  # Molecule imports the collection's playbooks
 topologies:
   chat:
     strategy: dns

@@ -28,7 +28,7 @@ class QueueAction(ModuleAction):
         if place.refusal or not (found := find_queue_arguments(topology, self._task.args)):
             return {"changed": False}
         arguments = {option: value for option, value in self._task.args.items() if option in spec}
-        arguments |= {**found, "holder": name_holder(os.getppid())}
+        arguments |= {**found, "holder": name_holder(os.getppid(), caller.host if topology.is_in_other_play else "")}
         if arguments["step"] == "next" and not has_time_for_event():
             arguments["step"] = "finish"
         result = self._run_job(prepare_job(caller, topology, spec, {}, place, arguments))

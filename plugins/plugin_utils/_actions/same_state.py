@@ -14,6 +14,7 @@ from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.source_options import TopologyError
 from .._topology.caller import Kind
 from .._topology.definition import TopologyDefinition
+from .._topology.environment import environment_for_controller, keeping_state_directory
 from .._topology.find import find_in_inventory
 from .._topology.place import Target, choose_place, find_home
 from .jobs import Job
@@ -59,7 +60,9 @@ def with_state_of_namesake(job: Job, target: Target) -> Job:
         )
         raise TopologyError(add_topology_prefix(name, problem))
     shared = {option: namesake.resolve(f"topology_{option}") for option in ("memory", "paused_until")}
-    return job._replace(arguments={**job.arguments, **{key: one for key, one in shared.items() if one is not None}})
+    arguments = {**job.arguments, **{key: one for key, one in shared.items() if one is not None}}
+    environment = keeping_state_directory(environment_for_controller(job.caller, True)[0], target.is_local)
+    return job._replace(arguments=arguments, environment=environment)
 
 
 def _is_same_memory(topology: TopologyDefinition, memory: Any) -> bool:

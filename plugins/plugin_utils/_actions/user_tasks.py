@@ -14,7 +14,9 @@ from typing import Any
 
 from ansible import constants as C
 
+from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.cluster_file import TOPOLOGIES
+from .._inventory.source_options import TopologyError
 from .._topology.caller import reference_to
 from .._topology.definition import TopologyDefinition, connection_of
 from .._topology.layers import SETTINGS, Origin
@@ -22,6 +24,20 @@ from .._topology.run_variables import CHANGING_ONE_RUN
 
 _OF_EACH_HOST = ("ansible_", "converge_", "inventory_", "role_", "__")
 _SET_BY_ANSIBLE = ("environment", "group_names", "groups", "hostvars", "play_hosts", "vars")
+
+
+def check_controller(topology: TopologyDefinition) -> None:
+    """Raise TopologyError if the user's tasks, which are delegated to ``localhost``, would run on another machine."""
+    caller = topology.caller
+    host = caller.inventory.get_host("localhost")
+    variables = {"ansible_connection": caller.task.get_play().connection, **caller.variable_manager.get_vars(host=host)}
+    if not (topology.has_host or host.implicit) and connection_of(variables, caller.templar) != "local":
+        problem = (
+            f"its hooks and task files run on localhost, which in your inventory is the host {host.name}, with a "
+            "remote connection. Nothing was changed. If that host is the controller, give it ansible_connection: local. "
+            "Otherwise rename it, and put its address into ansible_host"
+        )
+        raise TopologyError(add_topology_prefix(topology.name, problem))
 
 
 def write_wrappers(topology: TopologyDefinition, options: Iterable[str], becomes: bool) -> dict[str, str]:

@@ -88,8 +88,10 @@ class _Wait:
             if problem and _lacks_later_hosts_for_quorum(outstanding, result, arguments):
                 self._report(f"{abbreviate_names(outstanding.causes)} has started, and needs later hosts for a quorum")
                 problem = ""
-            unknown = abbreviate_names(outstanding.unknown_hosts) if status["may_lag"] else ""
-            may_be_new = unknown and self._elapsed < _NEW_NODE_GRACE
+            unknown = (
+                abbreviate_names(outstanding.unknown_hosts) if status["may_lag"] or not outstanding.has_nodes else ""
+            )
+            may_be_new = unknown and status["may_lag"] and self._elapsed < _NEW_NODE_GRACE
             if self._task.check_mode or self._elapsed >= self._timeout or not (problem or may_be_new):
                 if problem and not self._may_go_on(outstanding, result):
                     return self._fail(total, f"not connected after {self._timeout:g} s (wait_timeout): {problem}")

@@ -81,9 +81,12 @@ class CommandLine:
         self.directory = os.getcwd()
         # A topology of the inventory takes no setting from a play's variables, so those of the call become extra ones.
         of_call = {name for one in topology.layers if one.origin is Origin.CALL for name in one.values if topology.host}
+        written = dict(topology.caller.variables)  # a secret stays a template
+        if "topology_policy" in of_call:
+            written["topology_policy"] = topology.resolve("topology_policy")
         self._extra = {
             **task.get_variable_manager().extra_vars,
-            **{name: variables[name] for name in SETTINGS.intersection(of_call, variables)},
+            **{name: written[name] for name in SETTINGS.intersection(of_call, written)},
         }
         self._of_play = _find_variables_of_play(topology)
         self._beside = _find_directories_beside_playbook(task, variables)

@@ -79,9 +79,9 @@ _FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"
 TOPOLOGIES = "topologies"
 """The group of the topologies' hosts."""
 ADD_HOST = (
-    "A topology is a host only while the command line has no other playbook than this collection's. In your own play, "
-    "name the topology in the option topology of a module or of the role. To get its host all the same, set "
-    "topology_hosts: true in the cluster file, and keep it out of your other plays with hosts: all:!topologies"
+    "A topology is a host only while the command line has no other playbook than this collection's. Otherwise run on "
+    "localhost, and name the topology in the option topology of a module or of the role. To get its host all the same, "
+    "set topology_hosts: true in the cluster file, and keep it out of your other plays with hosts: all:!topologies"
 )
 NODE_GROUP_PREFIX = "cluster_"
 DEFINITION_GROUP_PREFIX, DEFINITION = "selfheal_topology_", "__topology"

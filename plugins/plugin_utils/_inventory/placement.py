@@ -26,7 +26,9 @@ class Placement:
     def __init__(self, inventory: Any, others: OtherInventories, path: str) -> None:
         self._inventory, self._others, self._path = inventory, others, os.path.abspath(path)
         self._is_export = bool(context.CLIARGS.get("export"))
-        if self._is_export:  # AWX imports the group_vars only of the groups that exist
+        self._origin = {"inventory_file": self._path, "inventory_dir": os.path.dirname(self._path)}
+        # AWX imports the group_vars only of the groups that exist, and an INI file may refer only to those.
+        if self._is_export or any(has_any_text(one, [TOPOLOGIES]) for one in others.later_files):
             inventory.add_group(TOPOLOGIES)
 
     def add_data(self, name: str, variables: _Variables, may_have_host: bool = False) -> None:
@@ -34,7 +36,11 @@ class Placement:
 
         :param may_have_host: whether the topology has a host in the collection's playbooks.
         """
-        variables = {**variables, **self._keep_replaced_values(name, variables)}
+        variables = {
+            **({} if self._is_export else self._origin),
+            **variables,
+            **self._keep_replaced_values(name, variables),
+        }
         for layer in self._others.read_variable_files(Host(name)) if self._is_export else ():
             variables = {**variables, **layer}  # a job may have another project, which lacks these files
         definition = {"name": name, "variables": variables, "may_have_host": may_have_host and not self._is_export}
@@ -65,8 +71,7 @@ class Placement:
     def add_host(self, name: str, variables: _Variables) -> None:
         """Add a topology's host. Ansible's own functions would set its variables on a group of the same name."""
         own = self._others.find_hosts(name)
-        origin = {"inventory_file": self._path, "inventory_dir": os.path.dirname(self._path)}
-        variables = {**origin, **variables, **self._keep_replaced_values(name, variables)}
+        variables = {**self._origin, **variables, **self._keep_replaced_values(name, variables)}
         variables |= {key: value for host in own for key, value in host.vars.items()}
         if self._others.later_files and _runs_tasks():  # constructed may add groups and variables to any host
             groups = [group.name for host in own for group in host.get_groups()]

@@ -46,8 +46,8 @@ def describe_undefined_variable(error: Exception, options: Mapping[str, Any]) ->
         return None
     option = ".".join(keys)
     return PluginError(
-        f"{option}: {undefined[0]}. If it is a variable of a group in your inventory, add {VARS_FROM}: GROUP to the "
-        "topology",
+        f"{option}: {undefined[0]}. If it is a variable of a group in your inventory, pass that inventory too. For a "
+        f"group other than all, also add {VARS_FROM}: GROUP to the topology",
         option,
     )
 

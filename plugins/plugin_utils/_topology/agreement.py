@@ -22,14 +22,17 @@ from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.options import CALLS
 from ...module_utils._private_api import variables_set_by_tasks
 from .._inventory.cluster_file import MERGED_VARIABLES, TOPOLOGY_KEYS, VARS_FROM
-from .._inventory.variables import exclude_user_variables
+from .._inventory.variables import TOPOLOGY, exclude_user_variables
 from .._inventory.vars_from import TopologyTemplates, is_deferred, read_topology
 from .caller import is_reference, is_same
 from .definition import TopologyDefinition
 from .layers import OF_ALL, Origin
 
-_EXEMPT_PREFIXES = ("ansible_", "inventory_", "topology_", "role_")
-_EXEMPT = ("environment", "group_names", "groups", "hostvars", "play_hosts", "playbook_dir", "vars")
+_MAGIC = (
+    *("environment", "group_names", "groups", "hostvars", "play_hosts", "playbook_dir", "vars"),
+    *("inventory_dir", "inventory_file", "inventory_hostname", "inventory_hostname_short"),
+    *("role_name", "role_names", "role_path", "role_uuid"),
+)
 _UNDEFINED = object()
 _MAX_SHOWN_LENGTH = 60
 
@@ -79,7 +82,7 @@ def _list_values(topology: TopologyDefinition, settings: Collection[str]) -> Ite
 
 
 def _compare(topology: TopologyDefinition, keys: _Keys, value: Any) -> Iterator[_Difference]:
-    """Yield each variable of a value that differs. Only those that are written differently are evaluated."""
+    """Yield each variable of a value that differs. If both are written alike, a lookup in them is not run."""
     caller, of_group = topology.caller, dict[str, Any]()
     evaluate: Callable[[Any], Any] = topology.templar.template
     if is_deferred(value):
@@ -88,10 +91,11 @@ def _compare(topology: TopologyDefinition, keys: _Keys, value: Any) -> Iterator[
         templates = TopologyTemplates(options, path, caller.loader, topology.templar)
         value, of_group, evaluate = reduce(getitem, keys, options), templates.list_group_variables(), templates.evaluate
     names = list(dict.fromkeys(_find_names(value)))
-    for name in (one for one in names if not (one.startswith(_EXEMPT_PREFIXES) or one in _EXEMPT)):
+    for name in (one for one in names if not (_is_magic(one) or one in TOPOLOGY)):
         own = of_group.get(name, topology.variables.get(name, _UNDEFINED))
         theirs = caller.variables.get(name, own)
-        if is_reference(name, theirs) or is_same(own, theirs) or _is_overridden(topology, name, of_group):
+        is_alike = is_same(own, theirs) and not (name in caller.variables and any(map(_is_magic, _find_names(own))))
+        if is_alike or is_reference(name, theirs) or (own is not theirs and _is_overridden(topology, name, of_group)):
             names += [one for one in dict.fromkeys(_find_names(own)) if one not in names]  # these are checked too
             continue
         expression = trust_as_template(f"{{{{ {name} }}}}")
@@ -99,6 +103,10 @@ def _compare(topology: TopologyDefinition, keys: _Keys, value: Any) -> Iterator[
         if of_host is not _UNDEFINED and str(of_topology) != str(of_host):
             is_secret = _may_be_secret(keys) or any(isinstance(one, EncryptedString) for one in (own, theirs))
             yield _Difference(keys, name, of_topology, of_host, is_secret)
+
+
+def _is_magic(name: str) -> bool:
+    return name.startswith("ansible_") or name in _MAGIC
 
 
 def _is_overridden(topology: TopologyDefinition, name: str, of_group: Mapping[str, Any]) -> bool:

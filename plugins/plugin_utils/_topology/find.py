@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The one way in which the modules, the lookup, the role and the playbooks find a topology and its settings."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -26,7 +26,15 @@ from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION
 from .caller import Caller, Kind, is_reference
 from .definition import TopologyDefinition
-from .layers import SETTINGS, Layer, Origin, list_inventory_layers, list_layers_of_caller
+from .layers import (
+    SETTINGS,
+    Layer,
+    Origin,
+    find_machines_with_settings,
+    list_facts,
+    list_inventory_layers,
+    list_layers_of_caller,
+)
 from .run_variables import CHANGING_ONE_RUN
 
 _NEVER_OF_PLAY = ("topology_name", "ansible_become", "ansible_connection", "ansible_python_interpreter")
@@ -46,7 +54,7 @@ def resolve(caller: Caller, name: Any = None) -> TopologyDefinition:
     has_own = not is_in_hook and (caller.is_on_topology_host or "topology_strategy" in caller.variables)
     usual = caller.evaluate("topology_name")
     if caller.kind is Kind.ROLE:  # a name from module_defaults is only a default
-        name, has_strategy = _find_name_in_call(caller) or (None if has_own or usual else name, False)
+        name, has_strategy = _find_name_in_call(caller, is_in_hook) or (None if has_own or usual else name, False)
         usual = name if has_strategy else usual
     elif caller.task and "topology_strategy" in caller.task.vars:
         usual = name or usual
@@ -67,21 +75,25 @@ def list_topologies(caller: Caller) -> list[str]:
     return list(dict.fromkeys([*(host.name for host in hosts), *(str(one["name"]) for one in stored if one)]))
 
 
-def _find_name_in_call(caller: Caller) -> tuple[str, bool] | None:
+def _find_name_in_call(caller: Caller, is_in_hook: bool) -> tuple[str, bool] | None:
     """Return the role's option ``topology``, and whether the call has its own strategy too.
 
     Elsewhere a variable of that name is the user's own.
+
+    :raises TopologyError: the call names two topologies.
     """
     if "topology" not in caller.variables or caller.is_in_our_playbook:
         return None
-    call = {
-        key: one
-        for layer in list_layers_of_caller(caller, ())
-        if layer.origin is Origin.CALL
-        for key, one in layer.values.items()
-    }
-    name = None if "topology_name" in call else caller.templar.template(call.get("topology"))
-    return (name, "topology_strategy" in call) if name and isinstance(name, str) else None
+    call = {key for layer in list_layers_of_caller(caller, ()) if layer.origin is Origin.CALL for key in layer.values}
+    name = caller.evaluate("topology") if "topology" in call else None
+    if not (name and isinstance(name, str)):
+        return None
+    if "topology_name" in call and (other := caller.evaluate("topology_name")) != name:
+        if name not in list_topologies(caller):
+            return None
+        if not (is_in_hook and other == caller.variables["__converge"]["name"]):
+            raise TopologyError(f"topology is {name!r}, but topology_name is {other!r}. Give the role only one of them")
+    return name, "topology_strategy" in call
 
 
 def _define_by_variables(caller: Caller, name: Any) -> TopologyDefinition:
@@ -99,8 +111,8 @@ def find_in_inventory(caller: Caller, name: str) -> TopologyDefinition | None:
         return None
     is_own = name == caller.host
     of_topology = list_inventory_layers(caller, host)
-    layers = list_layers_of_caller(caller, [*of_topology, *_list_layers_of_machine(caller, name, of_topology)])
-    layers = _without_other_topologies(caller, layers, name)
+    layers = list_layers_of_caller(caller, [*of_topology, *_list_layers_of_machines(caller, name, of_topology)])
+    layers = [*_without_other_topologies(caller, layers, name), *(() if is_own else list_facts(caller, name))]
     if is_own and host is listed:
         variables = dict(caller.variables)
     else:
@@ -135,15 +147,16 @@ def _find_host(caller: Caller, name: str, listed: Host | None) -> Host | None:
     return host
 
 
-def _list_layers_of_machine(caller: Caller, name: str, of_topology: Sequence[Layer]) -> list[Layer]:
-    """Return the inventory's variables that the topology lacks, of the play's host or of its namesake group's."""
-    if caller.host != name:
-        host = caller.inventory.get_host(caller.host) if not SETTINGS.isdisjoint(caller.variables) else None
-    else:
-        group = caller.inventory.groups.get(name)
-        host = next(iter(group.get_hosts()), None) if group else None
-    shared = {one.place for one in of_topology}
-    return [one for one in list_inventory_layers(caller, host, Origin.HOST) if one.place not in shared] if host else []
+def _list_layers_of_machines(caller: Caller, name: str, of_topology: Sequence[Layer]) -> Iterator[Layer]:
+    """Yield the inventory's variables that the topology lacks, for each host that may have a setting."""
+    shared, group = {one.place for one in of_topology}, caller.inventory.groups.get(name)
+    hosts = [*(group.get_hosts()[:1] if group else ()), *(find_machines_with_settings(caller) if caller.task else ())]
+    if caller.host != name and not SETTINGS.isdisjoint(caller.variables):
+        hosts.append(caller.inventory.get_host(caller.host))
+    for host in filter(None, dict.fromkeys(hosts)):
+        layers = [one for one in list_inventory_layers(caller, host, Origin.HOST) if one.place not in shared]
+        owner = {key: value for one in layers for key, value in one.values.items()}
+        yield from layers if host.name == caller.host else (one._replace(owner=owner) for one in layers)
 
 
 def _without_other_topologies(caller: Caller, layers: Sequence[Layer], name: str) -> list[Layer]:
@@ -152,21 +165,21 @@ def _without_other_topologies(caller: Caller, layers: Sequence[Layer], name: str
     def is_about_other(layer: Layer) -> bool:
         if layer.origin in (Origin.INVENTORY, Origin.EXTRA) or SETTINGS.isdisjoint(layer.values):
             return False
-        if layer.origin in (Origin.PLAY, Origin.HOST):
-            same = [one for one in layers if one.origin is layer.origin]
-            layer = layer._replace(owner={key: value for one in same for key, value in one.values.items()})
         if name == caller.host and layer.origin in (Origin.PLAY, Origin.CALL):
             return False
-        is_other_host = layer.origin is Origin.HOST and name != caller.host and caller.is_on_topology_host
-        return (
-            is_other_host or "topology_strategy" in (layer.owner or layer.values) or _names_other(caller, layer, name)
-        )
+        if layer.origin in (Origin.PLAY, Origin.HOST) and not layer.owner:
+            if layer.origin is Origin.HOST and name != caller.host and caller.is_on_topology_host:
+                return True
+            same = [one for one in layers if one.origin is layer.origin and not one.owner]
+            layer = layer._replace(owner={key: value for one in same for key, value in one.values.items()})
+        return "topology_strategy" in (layer.owner or layer.values) or _names_other(caller, layer, name)
 
     return [one for one in layers if not is_about_other(one)]
 
 
 def _names_other(caller: Caller, layer: Layer, name: Any) -> bool:
-    owner = layer.owner or layer.values
+    extra = caller.variable_manager.extra_vars
+    owner = {key: extra.get(key, value) for key, value in (layer.owner or layer.values).items()}
     with suppress(AnsibleError):
         named = owner.get("topology_name") or (owner.get("topology") if layer.origin is Origin.CALL else None)
         other = caller.templar.template(named)
@@ -217,9 +230,10 @@ def _evaluate(caller: Caller, values: Mapping[str, Any], names: Iterable[str]) -
 
 
 def _describe_missing(caller: Caller, name: Any) -> str:
-    option, own = ("topology_name", "topology_strategy") if caller.kind is Kind.ROLE else ("topology", "strategy")
+    own = "topology_strategy" if caller.kind is Kind.ROLE else "strategy"
+    needed = "the role's parameter topology, topology_name" if caller.kind is Kind.ROLE else "topology"
     problem = (
-        f"topology {str(name)!r}: the inventory has no such topology" if name else f"{option} or {own} is required"
+        f"topology {str(name)!r}: the inventory has no such topology" if name else f"{needed} or {own} is required"
     )
     known = list_topologies(caller)
     advice = (

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum, auto
 from functools import lru_cache
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from ansible import context
@@ -20,8 +21,8 @@ from ansible.vars.manager import preprocess_vars
 from ansible.vars.plugins import get_vars_from_path
 
 from ...module_utils._private_api import task_and_parents, variables_set_by_tasks
-from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES
-from .._inventory.other_inventories import list_directories, read_variable_files
+from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES, TOPOLOGIES
+from .._inventory.other_inventories import has_any_text, list_directories, read_variable_files
 from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY
 from .caller import Caller, is_reference, is_same
 
@@ -61,9 +62,7 @@ OF_ALL = "for the group all"
 def list_inventory_layers(caller: Caller, host: Host, origin: Origin = Origin.INVENTORY) -> list[Layer]:
     """Return the inventory's variables for a host, from the lowest precedence to the highest."""
     groups = [caller.inventory.groups["all"], *sort_groups([one for one in host.get_groups() if one.name != "all"])]
-    directories = list_directories(
-        [*(caller.variables.get("ansible_inventory_sources") or ()), caller.loader.get_basedir()]
-    )
+    directories = _list_directories(caller)
     hidden = host.vars.get(HIDDEN_LAYERS, {})
 
     def read_files(entity: Any) -> Iterator[Mapping[str, Any]]:
@@ -82,19 +81,44 @@ def list_inventory_layers(caller: Caller, host: Host, origin: Origin = Origin.IN
     ]
 
 
+def find_machines_with_settings(caller: Caller) -> list[Host]:
+    """Return a host for each of the user's groups and hosts whose variables may have a setting of a topology."""
+    return _find_machines_with_settings(caller.inventory, _list_directories(caller))
+
+
+@lru_cache(maxsize=1)
+def _find_machines_with_settings(inventory: Any, directories: tuple[str, ...]) -> list[Host]:
+    """Search the text of the variable files, because parsing and decrypting all of them would be slow."""
+    topologies = set(inventory.groups[TOPOLOGIES].get_hosts()) if TOPOLOGIES in inventory.groups else set()
+    found = []
+    for kind, entities in (("group_vars", inventory.groups), ("host_vars", inventory.hosts)):
+        names = {name for name, one in entities.items() if not SETTINGS.isdisjoint(one.vars)}
+        for entry in (entry for directory in set(directories) for entry in Path(directory, kind).glob("*")):
+            if any(has_any_text(str(file), ["topology_"]) for file in (entry, *entry.rglob("*"))):
+                names.update({entry.name, entry.stem} & entities.keys())
+        for entity in map(entities.get, sorted(names - {"all"})):
+            hosts = [entity] if isinstance(entity, Host) else entity.get_hosts()
+            found += [host for host in hosts if host not in topologies][:1]
+    return found
+
+
+def _list_directories(caller: Caller) -> tuple[str, ...]:
+    sources = caller.variables.get("ansible_inventory_sources") or ()
+    return tuple(list_directories([*sources, caller.loader.get_basedir()]))
+
+
 def list_layers_of_caller(caller: Caller, of_inventory: Sequence[Layer]) -> list[Layer]:
     """Return the layers of a caller's variables in Ansible's order of precedence, with these for the inventory."""
     task, of_host = caller.task, f"for the host {caller.host}"
     if TOPOLOGY.isdisjoint(caller.variables) and not task:
         return list(of_inventory)
     defaults, of_play, of_task, of_roles = _list_layers_of_task(caller) if task else ([], [], [], [])
-    of_tasks = variables_set_by_tasks(caller.variable_manager, caller.host)
     layers = [
         *defaults,
         *of_inventory,
         *of_play,
         *of_task,
-        *(Layer(Origin.HOST, f"{of_host} by set_fact or include_vars", one) for one in of_tasks),
+        *list_facts(caller, caller.host),
         *of_roles,
         *(Layer(Origin.EXTRA, "with -e", one) for one in _list_extra_variables(caller.variable_manager, caller.loader)),
     ]
@@ -109,6 +133,11 @@ def list_layers_of_caller(caller: Caller, of_inventory: Sequence[Layer]) -> list
         else one
         for one in (*layers, Layer(Origin.HOST, of_host, rest))
     ]
+
+
+def list_facts(caller: Caller, host: str) -> list[Layer]:
+    place = f"for the host {host} by set_fact or include_vars"
+    return [Layer(Origin.HOST, place, one) for one in variables_set_by_tasks(caller.variable_manager, host)]
 
 
 def _list_layers_of_task(caller: Caller) -> tuple[list[Layer], list[Layer], list[Layer], list[Layer]]:

@@ -5,6 +5,7 @@
 # What follows the module: the user's tasks, and a failure. One host does this for all hosts of the batch.
 - name: Finish the role on one host
   when: __converge.host == inventory_hostname
+  delegate_facts: false
   block:
     - name: Run the task files and the hooks
       block:
@@ -34,6 +35,7 @@
 
 - name: Share the outcome with the other hosts
   when: __converge.host != inventory_hostname
+  delegate_facts: false
   block:
     - name: Take the final result
       ansible.builtin.set_fact:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
 
 from tests.benchmarks import cpu_time_of_children
 from tests.benchmarks.commands import Commands, static
@@ -30,10 +31,11 @@ def findings(quick: bool) -> Iterator[Finding]:
         ping = commands.playbook("ping", {"ansible.builtin.ping": {}}, "topologies")
         debug = commands.playbook("debug", {"ansible.builtin.debug": {}}, "topologies")
 
-        def command(count: int, playbook: str | Path = _CONVERGE) -> Command:
+        def command(count: int, playbook: str | Path = _CONVERGE, has_hosts: bool | None = True) -> Command:
             topologies = {f"chat{number}": static(nodes) for number in range(count)}
-            file = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
-            return "ansible-playbook", "-i", commands.write(f"of{count}.cluster.yml", file), playbook
+            file: dict[str, Any] = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
+            file["topology_hosts"] = has_hosts
+            return "ansible-playbook", "-i", commands.write(f"of{count}{has_hosts}.cluster.yml", file), playbook
 
         def seconds(runs: int, ways: dict[str, Command], warm_up: bool = True) -> dict[str, list[float]]:
             rivals = {name: partial(commands.run, *way) for name, way in ways.items()}
@@ -46,6 +48,14 @@ def findings(quick: bool) -> Iterator[Finding]:
             rivals = {"ours": partial(commands.run, *ours), rival: partial(commands.run, *theirs)}
             values = time_alternately(rivals, 1 if quick else 5, not quick, cpu_time_of_children)
             return Finding(f"{work}: CPU time", size, values, goals={rival: goal})
+
+        by_name = {"ansible.builtin.import_role": {"name": _CONVERGE}, "vars": {"topology": "chat0"}}
+        module = {"selfheal.cluster.membership": {"topology": "chat0"}}
+        ours, theirs = (
+            command(1, commands.playbook(name, task, "localhost"), None)
+            for name, task in (("by_name", by_name), ("module", module))
+        )
+        yield cpu_time("Converge with the role, by name", 1, ours, "the module", theirs, 1.25)
 
         count = 2 if quick else 10
         role = commands.playbook("role", {"ansible.builtin.import_role": {"name": _CONVERGE}}, "topologies")

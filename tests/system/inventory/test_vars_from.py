@@ -300,7 +300,8 @@ def test_undefined_variable_is_reported_with_its_line_and_suggests_vars_from(
     arguments = ("-i", "prod.cluster.yml", "--vault-password-file=password", "-e", f"converge_together={together}")
     run = ansible.playbook("selfheal.cluster.converge", *arguments)
     assert run.code == 2, run.output
-    advice = "is undefined. If it is a variable of a group in your inventory, add vars_from: GROUP to the topology"
+    advice = "is undefined. If it is a variable of a group in your inventory, pass that inventory too."
+    advice += " For a group other than all, also add vars_from: GROUP to the topology"
     assert f"driver_config.cookie: 'chat_cookie' {advice} ({project}/prod.cluster.yml:9)" in " ".join(
         run.stdout.split()
     )

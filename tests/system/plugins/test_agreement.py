@@ -68,8 +68,9 @@ def test_play_for_staging_never_heals_production(ansible):
             {"group_vars/all.yml": {"name": "{{ stage }}@h", "stage": "a"}, "host_vars/web1.yml": STAGING},
         ),
         ({**CHAT, "vars_from": "db"}, {"group_vars/db.yml": {"stage": "live"}, "group_vars/web.yml": STAGING}),
+        (CHAT, {"group_vars/all.yml": {"stage": "{{ 'staging' if 'web' in group_names else 'prod' }}"}}),
     ],
-    ids=["group", "default", "vars", "indirect", "vars_from"],
+    ids=["group", "default", "vars", "indirect", "vars_from", "group_names"],
 )
 def test_variable_of_the_plays_host_that_differs_is_refused_unless_it_is_declared(ansible, chat, files):
     for task in (LIST, LOOKUP):
@@ -88,8 +89,9 @@ def test_variable_of_the_plays_host_that_differs_is_refused_unless_it_is_declare
         ({**CHAT, "vars_from": "db"}, {"group_vars/db.yml": {"stage": "live"}}, {}, "live"),
         (static("{{ inventory_hostname }}@127.0.8.1"), {}, {}, "chat"),
         (static("{{ {'stage': 'a'}.stage }}@127.0.8.1"), {"group_vars/web.yml": STAGING}, {}, "a"),
+        (static("{{ 'a' if inventory_dir is defined else 'b' }}@127.0.8.1"), {}, {}, "a"),
     ],
-    ids=["same value", "play", "own", "vars_from", "vars_from over all", "magic", "attribute"],
+    ids=["same value", "play", "own", "vars_from", "vars_from over all", "magic", "attribute", "inventory_dir"],
 )
 def test_harmless_difference_is_accepted(ansible, chat, files, keywords, name):
     assert listed(run(ansible, chat, files, LIST, LOOKUP, **keywords)) == [f"{name}@127.0.8.1"] * 2

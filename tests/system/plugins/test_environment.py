@@ -78,6 +78,7 @@ def test_home_of_a_play_does_not_hide_a_pause(ansible, options):
         ansible.playbook("selfheal.cluster.pause", "-i", "app.cluster.yml", "-e", "for=1h").ok()
         homes = {"HOME": str(ansible.home / "app"), "ANSIBLE_HOME": str(ansible.home / "other")}
         play(ansible, "localhost", homes, HEAL, ROLE, {**HEAL, "delegate_to": "chat"}).ok()
+        play(ansible, "localhost", homes, {"selfheal.cluster.membership": static_mesh(nodes, topology="chat")}).ok()
         defaults = {"group/selfheal.cluster.cluster": {"memory": "none"}}
         refused = play(ansible, "localhost", {}, {**ROLE, "module_defaults": defaults})
         assert ("memory: cannot be set" in refused.text, nodes[0].peers()) == (not options, set())

@@ -106,6 +106,7 @@ def test_protect_from_any_place_survives_all_other_places(ansible, nodes, place)
         ({"vars_files": ["keep.yml"]}, "in the play's vars_files"),
         ({"pre_tasks": [{"set_fact": KEEP}, {"set_fact": OTHER}]}, "by set_fact or include_vars"),
         ({"pre_tasks": [{"include_vars": "keep.yml"}]}, "by set_fact or include_vars"),
+        ({"pre_tasks": [{"set_fact": KEEP, "delegate_to": "chat", "delegate_facts": True}]}, "for the host chat by"),
         ({"roles": ["defaults"]}, "in the role defaults"),
         ({"roles": ["vars"]}, "in the role vars"),
         ({"hosts": "kept"}, "for the group kept"),
@@ -120,6 +121,35 @@ def test_limit_in_any_other_place_is_refused_even_if_a_later_place_hides_it(ansi
         assert (run.code, mentions(run.text, "topology_policy: is set", place, "host_vars/chat")) == (2, True), (
             run.output
         )
+
+
+@pytest.mark.long
+def test_limit_stays_with_a_role_whose_name_an_extra_variable_replaces(ansible, nodes):
+    prepare(ansible, nodes, {})
+    for key in ("topology", "topology_name"):
+        role = {"role": "selfheal.cluster.converge", key: "shop", **KEEP}
+        assert refusals(check(ansible, [play(roles=[role])], "-e", f"{key}=chat"))[0] == ["prune_off"]
+    run = check(ansible, [play(ROLE, vars={"topology_name": "shop", **KEEP})], "-e", "topology_name=chat")
+    assert "topology_policy: is set in the vars of the play" in run.text
+
+
+@pytest.mark.long
+def test_limit_of_a_parent_group_in_a_later_inventory_holds(ansible, nodes):
+    prepare(ansible, nodes, {"group_vars/prod.yml": KEEP})
+    (ansible.home / "later").write_text("[prod:children]\ntopologies\n[topologies:vars]\ncolour=red")
+    run = check(ansible, [play(HEAL)], "-i", "later")
+    assert (refusals(run), "WARNING" in run.output) == ([["prune_off"]], False)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("file", ["group_vars/web.yml", "group_vars/web/limits.yml", "host_vars/web1"])
+def test_limit_for_servers_outside_the_play_is_refused_unless_they_have_another_topology(ansible, nodes, file):
+    for plays in ("selfheal.cluster.converge", [play(HEAL, hosts="localhost")]):
+        prepare(ansible, nodes, {file: KEEP})
+        assert "topology_policy: is set for the " in check(ansible, plays).text
+        for other in ({"topology_name": "shop"}, {"topology_strategy": "gossip"}):
+            prepare(ansible, nodes, {file: {**KEEP, **other}})
+            assert check(ansible, plays).ok().results[0]["result"]["pruned"]
 
 
 @pytest.mark.long

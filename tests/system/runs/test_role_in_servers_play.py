@@ -165,3 +165,32 @@ def test_task_files_run_on_the_controller_and_keep_the_limits_of_the_call(hooked
     refusal = {"name": "afterwards", "debug": {"msg": "{{ converge_result.refused[0].reason }}"}}
     run = play(hooked, roles=[{**ROLE, "topology_policy": {"prune": "{{ may_prune }}"}}], tasks=[refusal]).ok()
     assert (set(afterwards(run).values()), (hooked.home / "changed").exists()) == ({"prune_off"}, False)
+
+
+@pytest.mark.long
+def test_hooks_are_refused_if_localhost_is_another_machine(hooked):
+    hooked.write("join.yml", [{"raw": f"touch {hooked.home}/ran"}])
+    with beams(2) as nodes:
+        hooked.define(nodes, on_join="join.yml", on_event=None)
+        hooked.write("vm", f"127.0.0.1 ansible_port=1 {NO_SSH}")
+        refused = play(hooked, "-i", "vm")
+        assert (refused.code, "Otherwise rename it" in refused.text, nodes[0].peers()) == (2, True, set())
+        hooked.write("vm", f"vm ansible_host=127.0.0.1 ansible_port=1 {NO_SSH}")
+        play(hooked, "-i", "vm", roles=[{**ROLE, "delegate_facts": True}]).ok()
+        assert (hooked.home / "ran").exists()
+
+
+@pytest.mark.long
+def test_call_with_the_names_of_two_topologies_is_refused(hooked):
+    with beams(1) as nodes:
+        hooked.define(nodes, on_event=None)
+        run = play(hooked, roles=[{**ROLE, "topology_name": "shop"}])
+        assert (run.code, "topology is 'chat', but topology_name is 'shop'" in run.text) == (2, True)
+
+
+@pytest.mark.long
+def test_each_event_is_delivered_once_if_the_hosts_do_not_wait_for_each_other(hooked):
+    with beams(2) as nodes:
+        hooked.define(nodes)
+        play(hooked, strategy="free").ok()
+    assert [one["event"] for one in hooked.receiver.posts] == ["member_joined", "joined", "verdict_changed"]

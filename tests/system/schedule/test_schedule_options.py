@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests that the role ``schedule`` rejects invalid options and says how to fix them."""
 
+import json
 import re
 from pathlib import Path
 from typing import Any
@@ -94,6 +95,22 @@ def test_invalid_option_is_rejected_before_anything_is_written(tmp_path: Path, b
         assert schedule.host.written() == before
         assert SECRET not in run.output
         assert "[WARNING]: variable schedule_intervall is ignored: did you mean schedule_interval?" in run.text
+
+
+@pytest.mark.long
+def test_own_playbook_that_would_find_no_host_is_refused_and_works_by_name(tmp_path: Path) -> None:
+    by_name = {"role": "selfheal.cluster.converge", "topology": "chat"}
+    playbook = tmp_path / "heal.yml"
+    with scheduler(tmp_path, backend="cron", playbook=str(playbook), trial=False) as schedule:
+        schedule.inventory(chat={"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}})
+        before = schedule.host.written()
+        for play in ({"hosts": "chat", "roles": [by_name]}, {"import_playbook": "selfheal.cluster.converge"}):
+            playbook.write_text(json.dumps([play]))
+            refused = schedule.apply()
+            assert (refused.code, f"schedule_playbook: {playbook}: " in refused.text) == (2, True), refused.output
+            assert schedule.host.written() == before
+        playbook.write_text(json.dumps([{"hosts": "localhost", "roles": [by_name]}]))
+        schedule.apply().ok()
 
 
 @pytest.mark.long

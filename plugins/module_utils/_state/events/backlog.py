@@ -76,14 +76,14 @@ def _drop(backlog: Backlog, ids: Collection[str]) -> Backlog:
     return backlog._replace(events=kept, missed=backlog.missed + len(ids))
 
 
-def name_holder(pid: int) -> str:
-    """Return the name under which a process of this machine holds a lease."""
-    return f"{pid}@{socket.gethostname()}"
+def name_holder(pid: int, part: str = "") -> str:
+    """Return the name under which a process of this machine holds a lease, or one of its parts that run at once."""
+    return f"{pid}@{socket.gethostname()}{part and f'/{part}'}"
 
 
 def _has_ended(holder: str) -> bool:
-    pid = holder.partition("@")[0]
-    return pid.isdecimal() and holder == name_holder(int(pid)) and is_process_running(int(pid)) is False
+    pid, process = holder.partition("@")[0], holder.partition("/")[0]
+    return pid.isdecimal() and process == name_holder(int(pid)) and is_process_running(int(pid)) is False
 
 
 class EventQueue:

@@ -35,7 +35,7 @@ def test_missing_inventory_is_an_error_even_if_others_have_topologies(tmp_path: 
 def test_ansible_limit_option_that_excludes_all_topologies_is_an_error() -> None:
     assert (
         why_play_has_no_topologies(["chat"], [], "web", ["web"])
-        == "The inventory has no topologies inside --limit web."
+        == "The inventory has no topologies inside --limit web. It has chat."
     )
 
 
