@@ -313,6 +313,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         if problem := describe_play_without_hosts(list_plays_of_run(), names, is_users, lacks_hosts, lacks_nodes):
             Display().error(f"{problem} ({self._path})")
             raise SystemExit(1)  # Ansible would turn an exception into a warning, and go on
+        for group in self._others.list_declared(map(group_name, names)) if lacks_nodes and not has_hosts else ():
+            if not is_users(group):
+                advice = "To fill it with the nodes, add the line 'discover: true'"
+                self._problems.add_error(f"the group {group} of your inventory stays empty. {advice} ({self._path})")
 
     def _check_top_level_keys(self, text: str) -> None:
         """Reject unknown top-level keys in the inventory file.

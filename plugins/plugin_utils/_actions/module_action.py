@@ -175,7 +175,7 @@ class ModuleAction(ActionBase):
         try:
             with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
                 is_visible = job.place.is_local and not (job.place.becomes or self._task.async_val or self._task.no_log)
-                log_file = f"{directory}/events" if heals and is_visible else None
+                log_file = f"{directory}/events" if "events_file" in self.command.spec and is_visible else None
                 events_file = job.arguments.get("events_file") or log_file
                 arguments = {**job.arguments, "events_file": events_file} if events_file else job.arguments
                 call = partial(self._call, job, log_file)

@@ -34,8 +34,8 @@ def check_controller(topology: TopologyDefinition) -> None:
     if not (topology.has_host or host.implicit) and connection_of(variables, caller.templar) != "local":
         problem = (
             f"its hooks and task files run on localhost, which in your inventory is the host {host.name}, with a "
-            "remote connection. Nothing was changed. If that host is the controller, give it ansible_connection: local. "
-            "Otherwise rename it, and put its address into ansible_host"
+            "remote connection. Nothing was changed. If that host is the controller, give it ansible_connection: "
+            "local. Otherwise rename it, and put its address into ansible_host"
         )
         raise TopologyError(add_topology_prefix(topology.name, problem))
 

@@ -52,6 +52,12 @@ class OtherInventories:
     def find_groups(self, name: str) -> list[Any]:
         return [one.groups[name] for one in (self._inventory, self.later) if name in one.groups]
 
+    def list_declared(self, groups: Iterable[str]) -> list[str]:
+        """Return those of the groups that a file declares. Most runs need not parse any inventory for this."""
+        names = list(groups)
+        is_named = any(has_any_text(file, names) for file in self.files)
+        return list(filter(self.find_groups, names)) if is_named else []
+
     def list_host_names(self) -> list[str]:
         return list({**self._inventory.hosts, **self.later.hosts})
 

@@ -61,7 +61,13 @@ def test_one_playbook_run_adds_and_promotes_two_members(ansible: Ansible, tmp_pa
             threading.Thread(
                 target=_start_on_request, args=(newcomer, everyone, tmp_path, finished), daemon=True
             ).start()
-        role = [{"hosts": "topologies", "gather_facts": False, "roles": ["selfheal.cluster.converge"]}]
+        role = [
+            {
+                "hosts": "localhost",
+                "gather_facts": False,
+                "roles": [{"role": "selfheal.cluster.converge", "topology": "kv"}],
+            }
+        ]
         predicted = ansible.playbook(role, "-i", str(file), "--check").ok()
         run = ansible.playbook("selfheal.cluster.converge", "-i", str(file)).ok()
         status = ansible.playbook("selfheal.cluster.status", "-i", str(file), "-v").ok()
@@ -86,8 +92,8 @@ def test_role_summary_shows_etcd_operations_such_as_add_learner(ansible: Ansible
             "driver": "etcd",
         }
         file = write(tmp_path, {"kv": topology}, "kv.cluster.yml")
-        role = {"ansible.builtin.include_role": {"name": "selfheal.cluster.converge"}}
-        play = {"hosts": "topologies", "gather_facts": False, "tasks": [role, role]}
+        role = {"ansible.builtin.include_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology": "kv"}}
+        play = {"hosts": "localhost", "gather_facts": False, "tasks": [role, role]}
         run = ansible.playbook([play], "-i", str(file)).ok()
     assert "kv: add learner kv2 (pending), refused 1; now 1 of 2 nodes in one cluster" in run.text
     assert "kv: no changes, refused 1; now" in run.text

@@ -124,6 +124,15 @@ def test_ad_hoc_command_on_a_topology_fails_and_works_by_name(ansible):
 
 
 @pytest.mark.long
+def test_declared_group_of_nodes_that_stays_empty_is_reported(ansible):
+    prepare(ansible, {"hosts": "[cluster_redis]\n[servers:children]\ncluster_redis"})
+    for discover, count in ((None, 0), (True, 1)):
+        file = write(ansible.home, {"redis": static("redis@127.0.8.1")}, discover=discover)
+        run = ansible.playbook([play("servers")], "-i", "hosts", "-i", str(file))
+        assert (len(run.results), "cluster_redis of your inventory stays empty" in run.text) == (count, not count)
+
+
+@pytest.mark.long
 def test_hosts_that_the_user_provides_cause_no_alarm(ansible):
     prepare(ansible, {"hosts": "[cluster_redis]\nweb1\n[topologies]\nredis"})
     flags = "-i", "hosts", "-i", str(write(ansible.home, {"redis": static("redis@127.0.8.1")}))

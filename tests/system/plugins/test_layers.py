@@ -114,7 +114,8 @@ def test_protect_from_any_place_survives_all_other_places(ansible, nodes, place)
 )
 def test_limit_in_any_other_place_is_refused_even_if_a_later_place_hides_it(ansible, nodes, keywords, place):
     files = {"keep.yml": KEEP, "roles/defaults/defaults/main.yml": KEEP, "roles/vars/vars/main.yml": KEEP}
-    files |= {"group_vars/all.yml": OTHER, "group_vars/kept.yml": KEEP, "kept.json": {"kept": {"hosts": {"db": {}}}}}
+    files |= {"group_vars/all.yml": OTHER, "kept.json": {"kept": {"hosts": {"db": {}}}}}
+    files |= {"group_vars/kept.yml": KEEP} if "hosts" in keywords else {}
     prepare(ansible, nodes, files)
     for task in (HEAL, ROLE):
         run = check(ansible, [play(task, **keywords)], "-i", "kept.json", "-e", json.dumps(OTHER))
@@ -138,7 +139,7 @@ def test_limit_of_a_parent_group_in_a_later_inventory_holds(ansible, nodes):
     prepare(ansible, nodes, {"group_vars/prod.yml": KEEP})
     (ansible.home / "later").write_text("[prod:children]\ntopologies\n[topologies:vars]\ncolour=red")
     run = check(ansible, [play(HEAL)], "-i", "later")
-    assert (refusals(run), "WARNING" in run.output) == ([["prune_off"]], False)
+    assert (refusals(run), "Unable to parse" in run.output) == ([["prune_off"]], False)
 
 
 @pytest.mark.long
@@ -164,9 +165,7 @@ def test_template_in_the_call_sees_the_variables_of_the_plays_host(ansible, node
     prepare(ansible, nodes, {"group_vars/web.yml": {"limits": {"prune": False}}, "group_vars/all.yml": {"limits": {}}})
     limited = {"topology_policy": "{{ limits }}"}
     role = {"role": "selfheal.cluster.converge", "topology": "chat", **limited}
-    assert (
-        refusals(check(ansible, [play({**HEAL, "vars": limited}), play(RESULT, roles=[role])])) == [["prune_off"]] * 2
-    )
+    assert refusals(check(ansible, [play({**HEAL, "vars": limited}), play(roles=[role])])) == [["prune_off"]] * 2
 
 
 @pytest.mark.long

@@ -216,8 +216,10 @@ def test_playbook_and_inventory_do_not_leak_secrets(scenario: Scenario) -> None:
     assert run.of("heard", MEMBERSHIP)["converged"]
     assert "decryption failed; check config.secret" in run.of("unheard", MEMBERSHIP)["msg"]
     scenario.assert_hidden(run.output)
-    for arguments in (("--list", "--export"), ("--host", "chat", "-vvvv")):
-        listed = scenario.ansible.run("ansible-inventory", "-i", file, *arguments).ok()
+    for environment in ({}, {"SELFHEAL_CLUSTER_DISCOVER": "false"}):
+        listed = scenario.ansible.run(
+            "ansible-inventory", "-i", file, "--list", "--export", "-vvvv", **environment
+        ).ok()
         assert "topology_driver_config" in listed.stdout
         scenario.assert_hidden(listed.output)
     assert list((scenario.home / "cache").iterdir()), "the inventory cache must have been written"

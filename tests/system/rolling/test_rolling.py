@@ -48,6 +48,8 @@ class Etcd:
             content = re.sub(r"10\.0\.2\.(\d)", lambda found: members[int(found[1]) - 1].address, text)
             if not name.startswith("host_vars/"):  # these hosts have no bastion
                 (ansible.home / name).write_text(content)
+        with (ansible.home / "app.cluster.yml").open("a") as file:
+            file.write("\ndiscover: true\n")
         (ansible.home / "hosts").write_text("[cluster_kv]\n[etcd:children]\ncluster_kv")
         restarts = {f"kv.{member.name}": lambda member=member: self.restart(member) for member in members}
         self._restarted = stack.enter_context(service_hosts(ansible.home, restarts))
@@ -71,7 +73,7 @@ class Etcd:
         return self.ansible.run(*ROLLING, *arguments)
 
     def ok_to_stop(self) -> Any:
-        run = self.ansible.run("ansible", "-i", "app.cluster.yml", "kv", "-m", "selfheal.cluster.membership_info")
+        run = self.ansible.task("selfheal.cluster.membership_info", "-i", "app.cluster.yml", topology="kv")
         return result_of(run.ok())["ok_to_stop"]
 
 

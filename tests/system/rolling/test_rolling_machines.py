@@ -156,7 +156,11 @@ def test_topology_runs_on_a_bastion(etcd: tuple[Site, Members]) -> None:
     site.write("host_vars/kv.yml", GUIDE["host_vars/kv.yml"].replace("bastion.example.net", site.ssh_addresses[0]))
     gate = {"topology": "kv", "node": "{{ inventory_hostname }}"}
     tasks = [{MAINTENANCE: gate, "delegate_to": "kv"}]
-    run = site.ansible.playbook([{"hosts": "etcd[1]", "gather_facts": False, "tasks": tasks}], *INVENTORY).ok()
+    plays = [{"hosts": "etcd[1]", "gather_facts": False, "tasks": tasks}]
+    assert "Set topology_hosts: true in the cluster file" in site.ansible.playbook(plays, *INVENTORY).text
+    with (site.ansible.home / "app.cluster.yml").open("a") as file:
+        file.write("\ntopology_hosts: true\n")
+    run = site.ansible.playbook(plays, *INVENTORY).ok()
     assert (run.results[0]["result"]["node"], run.results[0]["result"]["operations"]) == ("kv2", ["record"])
     assert list(site.ansible.home.rglob("state.json")) == []
 

@@ -326,7 +326,7 @@ def test_inventory_plugin_masks_a_cookie_from_an_inventory_variable(ansible: Ans
     write_script(Path("list.sh").absolute(), f"echo denied {'abc ' * padding}{cookie} >&2; exit 1")
     chat = {"strategy": "command", "config": {"argv": ["./list.sh"]}, "driver_config": {"cookie": "{{ chat_cookie }}"}}
     Path("hosts.ini").write_text(f"[all:vars]\nchat_cookie={cookie}")
-    content = {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": chat}}
+    content = {"plugin": "selfheal.cluster.nodes", "discover": True, "topologies": {"chat": chat}}
     Path("app.cluster.yml").write_text(json.dumps(content))
     sources = [f"--inventory={Path(name).absolute()}" for name in ("hosts.ini", "app.cluster.yml")]
     output = ansible.run("ansible-inventory", *sources, "--graph").output
