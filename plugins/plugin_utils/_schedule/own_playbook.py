@@ -31,7 +31,7 @@ def check_own_playbook(playbook: str, project: Project, inventories: list[str], 
         return name in read_inventories().hosts or bool(group and group.get_hosts())
 
     for file in project.cluster_files if plays else ():
-        options = parse_inventory_text(loader.get_text_file_contents(project.files[file]))
+        options = parse_inventory_text(str(loader.get_text_file_contents(project.files[file])).rstrip())
         if isinstance(options, Mapping):
             lacks = (not options.get(option) for option in ("topology_hosts", "discover"))
             if problem := describe_play_without_hosts(plays, project.topologies, is_users, *lacks):

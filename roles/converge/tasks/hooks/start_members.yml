@@ -90,7 +90,8 @@
   ansible.builtin.fail:
     msg: >-
       topology '{{ __converge.name }}': {{ __converge_not_started[0].node }} did not start, although the hook on_awaiting_start has run.
-      Check the server's log on {{ __converge_not_started[0].host }}. If it needs more than {{ '%g' | format(__converge.start_timeout) }} s, raise start_timeout.
+      Check the server's log on {{ __converge_not_started[0].host }}.
+      If it needs more than {{ '%g' | format(__converge.start_timeout) }} s, raise start_timeout.
       The next run calls the hook again
   when: __converge_not_started | length > 0 and __converge.start_timeout > 0
 
