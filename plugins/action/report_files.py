@@ -52,7 +52,9 @@ def _find_outcomes(options: Mapping[str, Any], variables: Mapping[str, Any]) -> 
     for host in variables["ansible_play_hosts_all"] if None in (options["results"], options["failures"]) else ():
         own = variables["hostvars"].raw_get(host)
         results |= own.get("__converge_results", {})
-        if "__converge_results" in own:  # hooks and task files have completed the last one
+        if (
+            "__converge_results" in own and own["__converge"]["name"]
+        ):  # hooks and task files have completed the last one
             results[own["__converge"]["name"]] = own["converge_result"]
         elif host in topologies or "converge_result" in own:
             results[host], failures[host] = own.get("converge_result", {}), own.get("converge_failure")

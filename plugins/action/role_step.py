@@ -74,7 +74,7 @@ class ActionModule(ModuleAction):
         outcome = run_once_for_batch(self._task, caller.variables, self._templar, work, run) if is_shared else run()
         result, role = outcome["result"], outcome["role"]
         variables = {"converge_result": result, "__converge": role}
-        if is_shared or not (topology and topology.host):  # for the role report, which has no host for the topology
+        if topology and (is_shared or not topology.host):  # for the role report, which has no host for the topology
             variables["__converge_results"] = {**caller.variables.get("__converge_results", {}), role["name"]: result}
         self.register_host_variables(variables)
         if role["host"] != caller.host or not job or role["has_task_files"]:

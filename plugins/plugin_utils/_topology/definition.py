@@ -5,11 +5,13 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import reduce
 from typing import Any
 
 from ansible import constants as C
 from ansible.inventory.host import Host
 from ansible.template import Templar
+from ansible.utils.vars import combine_vars
 
 from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.cluster_file import MERGED_VARIABLES
@@ -49,14 +51,15 @@ class TopologyDefinition:
     ) -> TopologyDefinition:
         """Return the topology whose settings are those of the layers, whatever the variables have."""
         values = {key: one for key, one in variables.items() if key not in SETTINGS}
-        values |= {key: layer.values[key] for layer in layers for key in SETTINGS.intersection(layer.values)}
+        settings = ({key: layer.values[key] for key in SETTINGS.intersection(layer.values)} for layer in layers)
+        values |= reduce(combine_vars, filter(None, settings), {})  # as ``hash_behaviour`` says
         templar = caller.templar.copy_with_new_env(available_variables=values)
         return cls(caller, name, values, templar, layers, host, misplaced)
 
     def resolve(self, variable: str, lowest: Any = None, highest: Any = None) -> Any:
         """Return a variable's value. ``policy`` and ``driver_config`` are merged by key, with two further values."""
-        layers = [one.values for one in self.layers] if variable in MERGED_VARIABLES else [self.variables]
-        found = (lowest, *(one.get(variable) for one in layers), highest)
+        layers = [one.values for one in self.layers] if variable in MERGED_VARIABLES else []
+        found = (lowest, *(one.get(variable) for one in (*layers, self.variables)), highest)
         values = {id(one): one for one in reversed(found) if one is not None}
         written = [with_secrets_read(variable, one, self.variables, self.caller.loader) for one in values.values()][
             ::-1

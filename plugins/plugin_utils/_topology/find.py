@@ -137,7 +137,7 @@ def _find_host(caller: Caller, name: str, listed: Host | None) -> Host | None:
         raise TopologyError(f"topology {name!r}: the inventory has a host with the same name. Rename one of them")
     host = Host(name)
     host.vars = {**stored["variables"], **(listed.vars if listed and "groups" not in stored else {})}
-    parents = [groups[one] for one in stored["groups"]] if "groups" in stored else listed.get_groups() if listed else []
+    parents = filter(None, map(groups.get, stored.get("groups", [one.name for one in listed.groups] if listed else ())))
     topologies = groups.get(TOPOLOGIES) or Group(TOPOLOGIES)
     for one in (groups["all"], topologies, *parents):
         host.add_group(one)

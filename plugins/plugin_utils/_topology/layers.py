@@ -11,6 +11,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ansible import constants as C
 from ansible import context
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible.inventory.helpers import sort_groups
@@ -122,10 +123,11 @@ def list_layers_of_caller(caller: Caller, of_inventory: Sequence[Layer]) -> list
         *of_roles,
         *(Layer(Origin.EXTRA, "with -e", one) for one in _list_extra_variables(caller.variable_manager, caller.loader)),
     ]
-    rest = {
-        name: caller.variables[name]
-        for name in SETTINGS.intersection(caller.variables)
-        if not any(name in one.values and is_same(one.values[name], caller.variables[name]) for one in layers[::-1])
+    combines = C.config.get_config_value("DEFAULT_HASH_BEHAVIOUR") == "merge"
+    rest = {  # such as the variable of a loop
+        name: value
+        for name, value in ((name, caller.variables[name]) for name in SETTINGS.intersection(caller.variables))
+        if not any(name in one.values and (combines or is_same(one.values[name], value)) for one in layers[::-1])
     }
     return [
         one._replace(values={name: value for name, value in one.values.items() if not is_reference(name, value)})

@@ -154,6 +154,17 @@ def test_limit_for_servers_outside_the_play_is_refused_unless_they_have_another_
 
 
 @pytest.mark.long
+def test_settings_are_combined_as_ansible_is_configured_to(ansible, nodes):
+    shared = {**KEEP, "topology_config": {"node_basename": "app"}}
+    prepare(ansible, nodes, {"group_vars/topologies.yml": shared})
+    chat = static_mesh(nodes, config={"nodes": [node.address for node in nodes[:2]]}, policy=OF_FILE)
+    write(ansible.home, {"chat": chat})
+    ansible.environment["ANSIBLE_HASH_BEHAVIOUR"] = "merge"
+    for plays in ("selfheal.cluster.converge", [play(HEAL)]):
+        assert refusals(check(ansible, plays))[0] == ["prune_off"]
+
+
+@pytest.mark.long
 def test_vars_of_import_playbook_are_refused(ansible, nodes):
     prepare(ansible, nodes, {}, topology_hosts=True)
     run = check(ansible, [{"import_playbook": "selfheal.cluster.converge", "vars": KEEP}])
