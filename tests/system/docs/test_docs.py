@@ -147,6 +147,14 @@ def _diagram(block: Block, ansible: Ansible) -> None:
     assert re.search("one task runs all .* one task per host", block.text)
 
 
+def _steps(block: Block, ansible: Ansible) -> None:
+    """Check that each step is a function of the controller's code."""
+    source = "".join(file.read_text() for file in (ROOT / "plugins" / "plugin_utils").rglob("*.py"))
+    steps = re.findall(r"\w+(?=\()|\w+_\w+", block.text)
+    assert steps
+    assert [step for step in steps if f"def {step}(" not in source] == []
+
+
 def _debug_log(block: Block, ansible: Ansible) -> None:
     """Check that each line matches a format string of the debug log."""
     source = "".join(file.read_text() for file in (ROOT / "plugins" / "module_utils").glob("*/debug_log.py"))
@@ -253,7 +261,8 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     ),
     "events": (lambda block: (block.page, block.language) == ("loop.rst", "text"), _event_lines),
     "artifacts of a job": (_matches("json", lambda data: "selfheal_cluster" in data), _artifacts),
-    "a diagram": (lambda block: (block.page, block.language) == ("docs/internals/architecture.md", "text"), _diagram),
+    "a diagram": (lambda block: block.text.startswith("playbook ─▶ "), _diagram),
+    "the steps of a task": (lambda block: block.text.startswith("Caller.of("), _steps),
     "a debug log": (lambda block: " chat: discover took " in block.text, _debug_log),
     "a table": (lambda block: block.text.startswith("TOPOLOGY "), _table),
     "a member list": (
