@@ -39,6 +39,11 @@ def inventory(directory: Path, **topologies: Any) -> Path:
     return write(directory, topologies, discover=False)
 
 
+def with_hosts(directory: Path, **topologies: Any) -> Path:
+    """Write a cluster file for a playbook that imports ours."""
+    return write(directory, topologies, discover=False, topology_hosts=True)
+
+
 def test_templates_and_invalid_text_from_a_source_stay_text_in_the_result(ansible, tmp_path):
     listing = tmp_path / "nodes.json"
     with beams(1) as nodes:
@@ -133,10 +138,10 @@ def test_runner_resolves_variables_as_an_ordinary_task_would(ansible: Ansible, t
 
 
 @pytest.mark.long
-def test_runner_respects_earlier_plays_and_import_playbook_vars(ansible: Ansible, tmp_path: Path) -> None:
-    """Earlier results and failed hosts carry over, and the ``vars`` of ``import_playbook`` reach all topologies."""
+def test_runner_respects_earlier_plays(ansible: Ansible, tmp_path: Path) -> None:
+    """Earlier results and failed hosts carry over. The ``vars`` of ``import_playbook`` are no place for settings."""
     with beams(2) as one, beams(2, basename="web") as other:
-        file = inventory(
+        file = with_hosts(
             tmp_path, chat=static_mesh(one), held=static_mesh(other), web=static_mesh(other, on_join="missing.yml")
         )
         metrics = tmp_path / "metrics.prom"
@@ -155,7 +160,10 @@ def test_runner_respects_earlier_plays_and_import_playbook_vars(ansible: Ansible
             one[0].eval(f"erlang:disconnect_node('{one[1].name}')")
         for playbook in ("selfheal.cluster.status", CONVERGE):
             given = {"import_playbook": playbook, "vars": {"topology_driver_config": {"cookie": COOKIE, "port": 1}}}
-            assert re.search("^chat +no node answers", ansible.playbook([given], "-i", str(file)).stdout, re.MULTILINE)
+            run = ansible.playbook([given], "-i", str(file))
+            assert run.code == 2
+            assert "topology_driver_config: is set in the vars of the play or of import_playbook" in run.stdout
+            assert not is_whole(one)
 
 
 def test_hook_option_that_is_not_a_path_fails_every_topology(ansible: Ansible, tmp_path: Path) -> None:
@@ -288,7 +296,7 @@ def test_loop_that_cannot_start_is_reported_at_once(ansible: Ansible, tmp_path: 
 def test_when_condition_and_hook_errors_are_evaluated_per_topology(ansible: Ansible, tmp_path: Path) -> None:
     """Ansible evaluates the condition of a ``run_once`` task only for the first host, so the runner must do it."""
     with beams(2) as one, beams(2, basename="web") as other:
-        file = inventory(
+        file = with_hosts(
             tmp_path,
             chat=static_mesh(one),
             homeless=static_mesh(one, on_join="~nobody-of-this-name/joined.yml"),
@@ -364,7 +372,7 @@ def recap(output: str) -> dict[str, tuple[int, int]]:
 def test_each_topology_has_its_own_result_and_recap_line(ansible: Ansible, tmp_path: Path, options) -> None:
     with beams(1) as healthy, beams(2, basename="web") as split:
         broken = static_mesh(healthy, config={"nodez": []})
-        file = inventory(tmp_path, broken=broken, healthy=static_mesh(healthy), split=static_mesh(split))
+        file = with_hosts(tmp_path, broken=broken, healthy=static_mesh(healthy), split=static_mesh(split))
         checks = [
             "converge_result.converged",
             "converge_result.changed == (inventory_hostname == 'split')",
