@@ -15,7 +15,6 @@ from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
 from .clock import ClockReading
 from .schema import State
-lazy from .reserve import Reserve
 
 type Change = Callable[[State], None]
 
@@ -85,6 +84,29 @@ class Lock:
 
     def release(self) -> None:
         """Release the lock if this run holds it."""
+
+
+class Reserve(ABC):
+    """Holds the trouble, in the format of the state, while the state cannot be written.
+
+    A write is not atomic, so the reserve must hold nothing that guards a member. A damaged reserve counts as empty.
+    """
+
+    @abstractmethod
+    def read(self) -> State | None:
+        """Return the content, or None if the reserve is not in use."""
+
+    @abstractmethod
+    def update(self, change: Change) -> State:
+        """Apply a change and return the result, or raise ``StateError``."""
+
+    @abstractmethod
+    def allocate(self) -> None:
+        """Reserve the space, also if a full disk has cut an earlier attempt short."""
+
+    @abstractmethod
+    def clear(self) -> None:
+        """Empty the reserve, and keep its space."""
 
 
 class StateBackend(ABC):

@@ -19,7 +19,7 @@ from .clock import now as local_time
 from .directory import COPY_FILE, MAX_STATE_BYTES, STATE_FILE, create_directory, find_directories_by_name, read_state
 from .lock import FileLock
 from .private_files import NEW_SUFFIX, hold_file_lock, open_private, replace_file, set_modification_time
-from .reserve import Reserve
+from .reserve import ReserveFile
 from .restores import describe_restore, identify_file, is_restored_file, may_be_from_a_snapshot
 from .schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 
@@ -41,7 +41,7 @@ class StateFiles(StateBackend):
     def __init__(self, folder: str, clock: Callable[[], ClockReading] = local_time, owner: int | None = None) -> None:
         self.location = folder
         self.group = os.path.dirname(folder)
-        self.reserve = Reserve(folder, clock, owner)
+        self.reserve = ReserveFile(folder, clock, owner)
         self._clock = clock
         self._owner = owner
         self._path, self._copy = os.path.join(folder, STATE_FILE), os.path.join(folder, COPY_FILE)

@@ -7,7 +7,7 @@ import os
 from collections.abc import Callable, Generator
 from contextlib import contextmanager, suppress
 
-from .backend import Change, StateError
+from .backend import Change, Reserve, StateError
 from .clock import ClockReading
 from .directory import create_directory
 from .private_files import hold_file_lock, open_private
@@ -17,25 +17,20 @@ _FILE = "reserve.json"
 _SIZE = 64 * 1024
 
 
-class Reserve:
-    """Holds the trouble, in the format of the state, while the state cannot be written. Otherwise it has only spaces.
-
-    A write is not atomic, so the reserve must hold nothing that guards a member. A damaged reserve counts as empty.
-    """
+class ReserveFile(Reserve):
+    """While it is not in use, the file has only spaces."""
 
     def __init__(self, folder: str, clock: Callable[[], ClockReading], owner: int | None) -> None:
         self._folder, self._clock, self._owner = folder, clock, owner
         self._path = os.path.join(folder, _FILE)
 
     def read(self) -> State | None:
-        """Return the content, or None if the reserve is not in use."""
         if os.path.exists(self._path):
             with suppress(StateError), self._open() as file:
                 return self._decode(file)
         return None
 
     def update(self, change: Change) -> State:
-        """Apply a change and return the result, or raise ``StateError``."""
         with self._open() as file:
             state = self._decode(file) or State()
             change(state)
@@ -43,7 +38,6 @@ class Reserve:
         return state
 
     def allocate(self) -> None:
-        """Reserve the space, also if a full disk has cut an earlier attempt short."""
         with suppress(OSError):
             if os.path.getsize(self._path) >= _SIZE:
                 return
