@@ -15,6 +15,7 @@ from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation, without_other_applications
 from .._model.policy import Policy
 from .._model.readiness import ReplicationState
+from .._reconcile.cluster_reading import read_cluster
 from .._reconcile.debug_log import log_observation
 from .._reconcile.stored_facts import with_stored_facts
 from .._rules.stopping import StopRules
@@ -83,11 +84,8 @@ class ClusterReader:
         discovery = await self._get_recent_discovery()
         policy = self._policy.with_resolved_scope(discovery)
         self._driver.start_run()  # so that a member that has timed out is queried again
-        self._driver.listed_as = self._state.table.source_names_by_member_id
-        self._driver.known_revision = self._state.cluster.known_revision
-        if observe_twice:
-            await self._driver.observe(discovery.nodes, policy.is_member_in_scope)
-        observation = await self._driver.observe(discovery.nodes, policy.is_member_in_scope)
+        for _attempt in range(2 if observe_twice else 1):
+            observation = await read_cluster(self._driver, self._state, policy, discovery, discovery.nodes)
         self._state.cluster.record_fork(discovery, observation)
         observation = with_stored_facts(observation, discovery, self._state)
         discovery, observation = without_other_applications(discovery, observation)

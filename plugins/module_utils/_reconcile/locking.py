@@ -55,6 +55,7 @@ async def acquire_lock(state: TopologyState, driver: Driver, record: RunRecord, 
         log.debug("decision: change nothing, the lock is held by %s", holder)
         return Access.NONE
     state.store.update(lambda _state: None)  # loads what was stored while the cluster was read, such as a pause
+    state.pause.read_other_states_again()
     if has_waited or lock.was_contended:
         record.lock_holder = None
         return Access.READ_AGAIN

@@ -29,6 +29,7 @@ from .._rules.base import Rules
 from .._state.safeguards.aliases import record_aliases
 from .._state.topology_state import TopologyState
 from .._strategies.registry import get_declared_options, has_cross_check
+from .cluster_reading import read_cluster
 from .debug_log import log_observation
 from .executor import PlanExecutor
 from .gates import read_gates
@@ -148,7 +149,7 @@ class RoundInputs:
         self._state.never_listed.forget_former_members(discovery, observation)
         record_aliases(self._state.store, self.policy.protect, discovery, observation)
         self._state.cluster.record_fork(discovery, observation)
-        self._state.pause.read_other_states(discovery, observation)
+        self._state.pause.read_other_states(discovery, observation, may_be_old=True)
         return observation
 
     async def observe_last_members(
@@ -178,12 +179,9 @@ class RoundInputs:
         return discovery, observation
 
     async def read_views(self, discovery: Discovery) -> Observation:
-        in_scope = self.policy.with_resolved_scope(discovery).is_member_in_scope
-        self._driver.last_listed = self._state.processes.find_last_addresses(discovery)
-        self._driver.listed_as = self._state.table.source_names_by_member_id
-        self._driver.known_revision = self._state.cluster.known_revision
+        nodes = self._nodes_to_observe(discovery)
         with self._record.phases.measure("observe"), log_duration("observe"):
-            observation = await self._driver.observe(self._nodes_to_observe(discovery), in_scope)
+            observation = await read_cluster(self._driver, self._state, self.policy, discovery, nodes)
         if not (discovery.nodes or observation.peer_lists):  # the application was scaled to zero
             self._last.nodes, observation = (), Observation({})
         self._last.record_observation(observation)

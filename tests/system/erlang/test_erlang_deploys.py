@@ -240,6 +240,15 @@ def test_old_side_that_another_topology_lists_is_not_linked(nodes: list[Beam], t
     wait_whole(blue)
 
 
+def test_run_with_a_wrong_cookie_keeps_no_node_from_being_pruned(nodes: list[Beam], tmp_path: Path) -> None:
+    *staying, leaving = nodes
+    run(nodes, tmp_path)
+    options = {"topology": "trial", "driver_config": {"cookie": "another-cookie"}}
+    mistaken = topology([node.name for node in nodes], nodes[0].port, **options)
+    assert "cookie" in run_once(mistaken, memory=str(tmp_path))["msg"]
+    assert [one["node"] for one in run(staying, tmp_path)["pruned"]] == [leaving.name]
+
+
 def test_former_member_that_has_joined_another_cluster_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
     *staying, moved, foreign = nodes
     run(nodes[:3], tmp_path)

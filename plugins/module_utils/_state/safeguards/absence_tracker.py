@@ -97,7 +97,7 @@ class AbsenceTracker:
     def _record_start_of_run(self, state: State, now: float, attempt: int) -> None:
         """Record the run's time, and restart the absence timers if the stored polls do not lead up to this one."""
         if state.ran is None:
-            state.began, state.job = now, self._context.job
+            state.began, state.job, state.never_read = now, self._context.job, True
         elif not attempt:
             gap = max(0.0, now - state.ran)
             if self._store.is_remote and _may_hide_runs(gap, state, self._policy.absent_for_live):

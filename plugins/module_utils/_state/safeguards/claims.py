@@ -17,9 +17,10 @@ from ..._io.sharing import get_shared_instance
 from ..._model.addresses import canonical_ip
 from ..._model.findings import Code, Finding
 from ..._model.nodes import Discovery
+from ..._model.observation import Observation
 from ..._model.policy import Policy
 from ..._planner.absence import seconds_counted_as_absent
-from ..storage.backend import StateBackend, StateError, StoredState
+from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
 from ..storage.clock import ClockReading, format_utc
 from ..storage.records import AbsenceCount
 from ..storage.schema import State, decode_state
@@ -73,12 +74,17 @@ class OtherTopologyNodeFinder:
         self._store = store
         self._warn = warn
 
+    def record_answer(self, observation: Observation) -> None:
+        """Let this topology's claims count, once it has read its cluster. A wrong cookie must keep no member."""
+        if observation.peer_lists and self._store.state.never_read:
+            self._store.update(lambda state: setattr(state, "never_read", False))
+
     def check_other_topologies(self, names: Set[str], members: Set[str] | None, exact: bool) -> None:
         """Check which of these nodes are listed by other topologies, and store the result in ``found``.
 
         :param members: the cluster's members, by which a topology of the same cluster is recognised. With None, the
             topologies of other clusters count too.
-        :param exact: whether to read all state files instead of a cached index. The index can be a few seconds old, so
+        :param exact: whether to read all state files instead of a cached index. The index can be minutes old, so
             this must be True before a prune.
         """
         self.found = {}
@@ -172,7 +178,9 @@ def _find_claims(
                 )
                 yield from (NodeListedByOtherTopology(name, detail, problem) for name in names)
             continue
-        if state.ran is None or (members is not None and len(members & {*state.members, *state.nodes}) < 2):
+        if state.ran is None or state.never_read:
+            continue
+        if members is not None and len(members & {*state.members, *state.nodes}) < 2:
             continue
         is_other_cluster = _is_timestamp_recent(
             _ADDRESS_COMPARISON_WINDOW, state.polls.last, now
@@ -265,13 +273,15 @@ class _TopologiesByNodeCache:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._read: dict[Hashable, tuple[float, dict[str, set[str]] | None]] = {}
+        self._read: dict[Hashable, tuple[float, dict[str, set[str]] | None]] = {}  # each index, and when it expires
 
     def topologies_by_listed_node(self, backend: StateBackend, now: ClockReading) -> dict[str, set[str]] | None:
         with self._lock:
-            if backend.group not in self._read or time.monotonic() - self._read[backend.group][0] > _INDEX_LIFETIME:
+            if backend.group not in self._read or time.monotonic() > self._read[backend.group][0]:
                 index = _read_topologies_by_listed_node(backend, now)
-                self._read[backend.group] = (time.monotonic(), index)
+                size = len(set[str]().union(*(index or {}).values()))
+                lifetime = max(_INDEX_LIFETIME, size * LISTING_SECONDS_PER_STATE)
+                self._read[backend.group] = (time.monotonic() + lifetime, index)
             return self._read[backend.group][1]
 
     def close(self) -> None:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from ..._io.sharing import get_shared_instance
 from ..storage import schedules
-from ..storage.backend import StateBackend, StateError
+from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError
 from ..storage.clock import ClockReading
 from ..storage.location import list_directories_of_host
 from ..storage.namesakes import have_common_node, last_nodes
@@ -46,11 +46,14 @@ class SeenCluster(NamedTuple):
     id: str | None = None
 
 
-def list_pauses(backends: Sequence[StateBackend], now: ClockReading) -> Iterator[StoredPause]:
-    """Yield the pauses in the groups of these back ends, in this host's default directories, and in its notices."""
+def list_pauses(backends: Sequence[StateBackend], now: ClockReading, may_be_old: bool = False) -> Iterator[StoredPause]:
+    """Yield the pauses in the groups of these back ends, in this host's default directories, and in its notices.
+
+    :param may_be_old: whether no change depends on the result, so that an earlier list of a large group will do.
+    """
     cache = get_shared_instance(_PausedStatesCache) or _PausedStatesCache()
     for backend in {one.group: one for one in (*list_directories_of_host(), *reversed(backends))}.values():
-        yield from _parse_pauses(cache.read(backend), backend, now)
+        yield from _parse_pauses(cache.read(backend, may_be_old), backend, now)
     for path in (one for name in schedules.list_schedules() for one in schedules.list_notices(name)):
         with suppress(OSError):
             yield from _parse_pauses([(str(path), path.read_bytes())], None, now)
@@ -93,27 +96,38 @@ def has_same_origin(own: SeenCluster, paused: PausedCluster, is_same_file: bool)
     return is_same_file and own.listed.definition != paused.definition
 
 
+class _Listing(NamedTuple):
+    began: float
+    size: int
+    paused: list[tuple[str, bytes]]
+
+
 class _PausedStatesCache:
     """The states with a pause in each group, so that the topologies of one process do not all read every state."""
 
     def __init__(self) -> None:
-        self._read: dict[Hashable, tuple[float, list[tuple[str, bytes]]]] = {}
+        self._read: dict[Hashable, _Listing] = {}
         self._locks: dict[Hashable, threading.Lock] = {}
 
-    def read(self, backend: StateBackend) -> list[tuple[str, bytes]]:
-        """Return the states from a listing that began at most ``_CACHE_LIFETIME`` before this call."""
-        oldest = time.monotonic() - _CACHE_LIFETIME
+    def read(self, backend: StateBackend, may_be_old: bool = False) -> list[tuple[str, bytes]]:
+        """Return the states from a listing that began at most ``_CACHE_LIFETIME`` before this call, or an older one."""
+        called = time.monotonic()
         with self._locks.setdefault(backend.group, threading.Lock()):  # the other topologies share this listing
             known = self._read.get(backend.group)
-            if not known or known[0] < oldest:
-                known = time.monotonic(), []
-                with suppress(StateError):
-                    states = backend.list_states(exact=False)
-                    known[1].extend(
-                        (one.location, one.content) for one in states if one.content and _PAUSED in one.content
-                    )
-                self._read[backend.group] = known
-        return known[1]
+            longer = known.size * LISTING_SECONDS_PER_STATE if known and may_be_old else 0.0
+            if not known or known.began < called - max(_CACHE_LIFETIME, longer):
+                known = self._read[backend.group] = _list_paused_states(backend)
+        return known.paused
 
     def close(self) -> None:
         self._read.clear()
+
+
+def _list_paused_states(backend: StateBackend) -> _Listing:
+    began, size, paused = time.monotonic(), 0, []
+    with suppress(StateError):
+        for one in backend.list_states(exact=False):
+            size += 1
+            if one.content and _PAUSED in one.content:
+                paused.append((one.location, one.content))
+    return _Listing(began, size, paused)

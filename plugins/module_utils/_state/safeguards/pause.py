@@ -4,6 +4,7 @@
 """Determines whether a topology is paused, by the option ``paused_until`` or by the module ``membership_pause``."""
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from ..._model.nodes import Discovery
@@ -40,29 +41,38 @@ class PauseSwitch:
             self._store.state.pause = stored.pause
         elif self._store.is_lost or (reread and self._store.backend and self._store.has_missed_updates):
             return "the state could not be read, and may hold a pause"
-        if reread and self._seen:
-            self.read_other_states(*self._seen)
+        if reread:
+            self.read_other_states_again()
         last = max(filter(None, (self._configured, self._store.state.pause, self._elsewhere)), default=None)
         return describe_pause(last) if last and last.until > self._store.clock().wall else None
 
-    def read_other_states(self, discovery: Discovery, observation: Observation) -> None:
-        """Find the longest pause that another state has for this cluster."""
+    def read_other_states(self, discovery: Discovery, observation: Observation, may_be_old: bool = False) -> None:
+        """Find the longest pause that another state has for this cluster.
+
+        :param may_be_old: whether the caller calls :meth:`read_other_states_again` before it changes the cluster.
+        """
         self._seen, table, now = (discovery, observation), observation.member_table, self._store.clock()
 
-        def find_longest() -> list[Any]:
-            pauses = self.list_other_pauses(now)
+        def find_longest(may_be_old: bool) -> list[Any]:
+            pauses = self.list_other_pauses(now, may_be_old)
             if not pauses:  # the digests of the cluster take time
                 return []
             seen = self.describe_cluster({node.name: node.address for node in discovery.nodes})
             seen = seen._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
-            return [*max((self.name_pause(one) for one in pauses if self.applies(one, seen)), default=())]
+            found = [*max((self.name_pause(one) for one in pauses if self.applies(one, seen)), default=())]
+            return find_longest(False) if found and may_be_old else found  # the pause may have ended
 
-        found = self._neighbours[0].run_once(find_longest) if self._neighbours else find_longest()
+        find = partial(find_longest, may_be_old)
+        found = self._neighbours[0].run_once(find) if self._neighbours else find()
         self._elsewhere = Pause(*found) if found else None
 
-    def list_other_pauses(self, now: ClockReading) -> list[StoredPause]:
+    def read_other_states_again(self) -> None:
+        if self._seen:
+            self.read_other_states(*self._seen)
+
+    def list_other_pauses(self, now: ClockReading, may_be_old: bool = False) -> list[StoredPause]:
         """Return the pauses of any cluster in the other states that this run can read."""
-        own, pauses = self._store.backend, list_pauses(self._neighbours, now)
+        own, pauses = self._store.backend, list_pauses(self._neighbours, now, may_be_old)
         return [one for one in pauses if not (own and one.location == own.location and one.group is own)]
 
     def applies(self, other: StoredPause, seen: SeenCluster) -> bool:

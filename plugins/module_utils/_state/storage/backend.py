@@ -17,6 +17,8 @@ from .clock import ClockReading
 from .schema import State
 
 type Change = Callable[[State], None]
+LISTING_SECONDS_PER_STATE = 0.1
+"""How long rounds that change nothing reuse a list of the other states, so that a fleet's cost is linear."""
 
 
 class StateError(ClusterError):

@@ -21,7 +21,7 @@ from ..._planner.absence import PollHistory
 from ..._planner.node_lists import NodeList
 from . import formats
 from .clock import ClockReading
-from .codecs import TEXT, TEXT_SET, TIME, Codec, Document, check_number, list_of, map_of, optional
+from .codecs import FLAG, TEXT, TEXT_SET, TIME, Codec, Document, check_number, list_of, map_of, optional
 from .records import (
     AbsenceCount,
     Backlog,
@@ -110,6 +110,8 @@ class State:
     """The answer with the longest TTL for each DNS query, used to detect cached answers."""
     nodes: dict[str, str | None] = _stored(map_of(optional(TEXT)), dict, merge=_keep_both)
     """The nodes that the topology claims (other topologies must not prune them), with their addresses."""
+    never_read: bool = _stored(FLAG, bool)
+    """Whether no run has got an answer from the cluster yet. The topology then claims nothing."""
     unlisted: dict[str, AbsenceCount] = _stored(map_of(formats.ABSENCE_COUNT), dict)
     """The claimed nodes that recent polls have omitted."""
     node_lists: list[NodeList] = _stored(list_of(formats.LIST_OF_COPY), list, merge=_prefer_stored)

@@ -7,9 +7,11 @@ import json
 import os
 import socket
 import subprocess
+from contextlib import nullcontext
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import claims, other_pauses
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import files
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
@@ -36,6 +38,29 @@ def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, 
         assert [refusals(runs.inspect(FOUR)) for runs in fleet] == [{name(5): "unconfirmed"}] * len(fleet)
     # Once for the claims, and once for the pauses.
     assert [one.group for one in listings].count(str(tmp_path / "memory")) == 2
+
+
+@pytest.mark.parametrize(("has_read", "expected"), [(False, {}), (True, {name(5): "claimed"})])
+def test_topology_claims_its_nodes_only_if_it_has_ever_read_its_cluster(tmp_path, has_read, expected):
+    cluster = Cluster(FIVE)
+    chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
+    for is_reachable in (False, has_read, False):
+        cluster.unreachable = set() if is_reachable else set(FIVE)
+        with nullcontext() if is_reachable else pytest.raises(RoundAborted):
+            web.inspect(FIVE)
+    cluster.unreachable = set()
+    result = chat.converge(FOUR)
+    assert (refusals(result), pruned(result)) == (expected, [] if has_read else [name(5)])
+
+
+def test_state_of_an_earlier_release_claims_its_nodes(tmp_path):
+    cluster = Cluster(FIVE)
+    chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
+    web.inspect(FIVE)
+    stored = json.loads((web.folder / "state.json").read_text())
+    del stored["never_read"]
+    (web.folder / "state.json").write_text(json.dumps(stored, separators=(",", ":")))
+    assert refusals(chat.converge(FOUR)) == {name(5): "claimed"}
 
 
 def test_outdated_cache_of_other_topologies_state_does_not_allow_pruning_their_nodes(tmp_path):

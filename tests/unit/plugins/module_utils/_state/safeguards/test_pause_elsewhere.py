@@ -13,6 +13,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
@@ -465,3 +466,35 @@ def test_shared_listing_shows_a_new_pause_after_a_second(monkeypatch, later, is_
     assert cache.read(backend) == []
     clock.monotonic.return_value, backend.list_states.return_value = later, [Mock(content=b'{"pause":[1]}')]
     assert bool(cache.read(backend)) == is_seen
+
+
+@pytest.mark.parametrize(
+    ("states", "later", "may_be_old", "listings"),
+    [(5, 1.0, True, 1), (5, 1.001, True, 2), (1000, 100.0, True, 1), (1000, 100.1, True, 2), (1000, 1.001, False, 2)],
+)
+def test_large_group_is_listed_less_often_unless_a_change_follows(monkeypatch, states, later, may_be_old, listings):
+    backend, cache, clock = Mock(), other_pauses._PausedStatesCache(), Mock()
+    monkeypatch.setattr(other_pauses, "time", clock)
+    backend.list_states.return_value = [Mock(content=b"{}")] * states
+    for clock.monotonic.return_value in (0.0, later):
+        cache.read(backend, may_be_old)
+    assert backend.list_states.call_count == listings
+
+
+def test_loop_of_a_fleet_sees_a_pause_of_another_state_before_a_change_and_sees_its_end(tmp_path, monkeypatch):
+    monkeypatch.setattr(other_pauses, "LISTING_SECONDS_PER_STATE", 3600)
+    monkeypatch.setattr(other_pauses, "_CACHE_LIFETIME", 0)
+    chat, talk = (File(tmp_path / f"{one}.cluster.yml", name=one) for one in ("chat", "talk"))
+
+    def pause_in_another_process(seconds):
+        with monkeypatch.context() as patched:
+            patched.setattr(other_pauses, "get_shared_instance", lambda kind: None)
+            talk.pause(seconds)
+
+    with share_instances():
+        chat.converge(NODES)
+        pause_in_another_process(3600)
+        assert not chat.converge(NODES)["memory"]["paused"]  # nothing to change, so the states are not read again
+        assert chat.is_paused
+        pause_in_another_process(0)
+        assert not chat.is_paused

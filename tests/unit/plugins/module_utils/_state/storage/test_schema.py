@@ -132,6 +132,7 @@ EVERY_FIELD = State(
     evictions={"e": Eviction("7", 1e9, True)},
     list_owners={"k": ListOwner("a laptop", "id", "origin", frozenset("f"), frozenset("fg"))},
     lag_began=12.0,
+    never_read=True,
     changed=11.0,
     intent=PendingChange("prune", "c", "a", 95.0, "1", "10.0.0.3"),
     added_members=frozenset("23"),
