@@ -62,6 +62,7 @@ _QUESTIONS: dict[str, dict[str, str | None]] = {
         "Converge with the role: CPU time": "one debug task per topology",
         "Converge a fleet": "one debug task per topology",
         "Converge a large fleet": "a tenth of the topologies",
+        "Converge a large fleet: CPU time of the first run": "a tenth of the topologies",
         "Converge a large fleet: peak memory": "a tenth of the topologies",
         "Converge a fleet, state in Kubernetes": "a state directory",
     },

@@ -37,9 +37,9 @@ def findings(quick: bool) -> Iterator[Finding]:
             file["topology_hosts"] = has_hosts
             return "ansible-playbook", "-i", commands.write(f"of{count}{has_hosts}.cluster.yml", file), playbook
 
-        def seconds(runs: int, ways: dict[str, Command], warm_up: bool = True) -> dict[str, list[float]]:
+        def seconds(runs: int, ways: dict[str, Command]) -> dict[str, list[float]]:
             rivals = {name: partial(commands.run, *way) for name, way in ways.items()}
-            return time_alternately(rivals, 1 if quick else runs, warm_up)
+            return time_alternately(rivals, 1 if quick else runs)
 
         values = seconds(_PAIRS, {"converge": command(1), "ping": command(1, ping)})
         yield Finding("Converge one topology", 1, values, goals={"ping": 1.3})
@@ -72,7 +72,18 @@ def findings(quick: bool) -> Iterator[Finding]:
         values = seconds(_PAIRS, {"converge": command(count), _DEBUG: command(count, debug)})
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.4})
 
-        ways = {"converge": command(10 * count), _TENTH: command(count)}
-        yield Finding("Converge a large fleet", 10 * count, seconds(1, ways, warm_up=False), goals={_TENTH: 12.3})
-        peaks = {name: [commands.peak(*way)] for name, way in ways.items()}
-        yield Finding("Converge a large fleet: peak memory", 10 * count, peaks, unit="MB", goals={_TENTH: 10})
+        yield from _large_fleet(commands, 10 * count, {"converge": command(10 * count), _TENTH: command(count)})
+
+
+def _large_fleet(commands: Commands, size: int, ways: dict[str, Command]) -> Iterator[Finding]:
+    """Give each fleet its own states, because a small one beside the states of a large one would cost more."""
+    runs = {
+        name: partial(commands.run, *way, SELFHEAL_CLUSTER_MEMORY=str(commands.home / f"states{number}"))
+        for number, (name, way) in enumerate(ways.items())
+    }
+    for run in ("first", "second"):
+        values = time_alternately(runs, 1, False, cpu_time_of_children)
+        yield Finding(f"Converge a large fleet: CPU time of the {run} run", size, values, goals={_TENTH: 10})
+    yield Finding("Converge a large fleet", size, time_alternately(runs, 1, False), goals={_TENTH: 12.3})
+    peaks = {name: [commands.peak(*way)] for name, way in ways.items()}
+    yield Finding("Converge a large fleet: peak memory", size, peaks, unit="MB", goals={_TENTH: 10})
