@@ -197,7 +197,7 @@ class TestThroughAnsible:
         with beams(3, tls=NodeTls(authority)) as nodes:
             topology = static_mesh(nodes)
             topology["driver_config"].update(driver_config)
-            file = write(tmp_path, {"chat": topology})
+            file = write(tmp_path, {"chat": topology}, topology_hosts=True)
             listed = ansible.inventory(file)["_meta"]["hostvars"]["chat"]["topology_driver_config"]
             assert listed["tls"] == driver_config["tls"]
             assert COOKIE not in json.dumps(listed)

@@ -18,7 +18,8 @@ pytestmark = pytest.mark.long
 def test_own_playbook_is_refused_only_if_ansible_cuts_off_a_variable_of_the_collection(ansible):
     with beams(2) as nodes:
         write(ansible.home, {"chat": static_mesh(nodes)})
-        plays = [{"hosts": "topologies", "gather_facts": False, "roles": ["selfheal.cluster.converge"]}]
+        role = {"role": "selfheal.cluster.converge", "topology": "chat"}
+        plays = [{"hosts": "localhost", "gather_facts": False, "roles": [role]}]
         cut = ansible.playbook(plays, "-i", "app.cluster.yml", "-e", "topology_wait_timeout=2 minutes")
         assert (cut.code != 0, "topology_wait_timeout='A B'" in cut.text) == (True, True), cut.output
         assert not is_whole(nodes)

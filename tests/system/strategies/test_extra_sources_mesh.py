@@ -166,7 +166,8 @@ def test_cluster_file_with_a_secret_and_a_relative_path(ansible, tmp_path, zone,
     with kube_api() as api:
         api.add_pod("worker-1", workers[1].address, labels={"app": "worker"})
         topology = options(zone, web, {"strategy": "inventory", "config": config}, pods(api))
-        file = write(project, {"chat": {**topology, "vars_from": "jobs" if has_vars_from else None}})
+        topology["vars_from"] = "jobs" if has_vars_from else None
+        file = write(project, {"chat": topology}, discover=True, topology_hosts=True)
         assert api.token in file.read_text()
         hosts = ("-i", str(project / "hosts.ini"))
         listed = ansible.run("ansible-inventory", "--list", *hosts, "-i", str(file)).ok()
