@@ -206,22 +206,23 @@ def test_verbose_output_has_the_diagram_and_the_plan(ansible: Ansible, tmp_path:
     assert "chat: 2 desired, 2 members, 2 islands" in long.stdout
 
 
-def test_ad_hoc_module_call_reads_its_options_from_the_topology_variables(ansible: Ansible, tmp_path: Path) -> None:
+def test_ad_hoc_module_call_reads_its_options_from_the_named_topology(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes), "max_rounds": 0}})
 
-        def ad_hoc(module: str, *arguments: str) -> Any:
-            run = ansible.run("ansible", "chat", "-i", file, "-m", f"selfheal.cluster.{module}", *arguments)
+        def ad_hoc(module: str, arguments: str = "", name: str = "topology=chat") -> Any:
+            call = ("-m", f"selfheal.cluster.{module}", "-a", f"{name} {arguments}")
+            run = ansible.run("ansible", "localhost", "-i", file, *call)
             assert COOKIE not in run.output
             return run.results[-1]["result"]
 
         assert ad_hoc("nodes_info")["status"] == "complete"
         assert ad_hoc("membership_info")["verdict"] == "split"
         assert ad_hoc("membership")["msg"] == "topology 'chat': max_rounds: 0 is less than 1"
-        assert ad_hoc("membership", "-a", "max_rounds=5")["verdict"] == "whole"
-        merged = ad_hoc("membership_info", "-a", 'driver_config={"timeout":10}')
+        assert ad_hoc("membership", "max_rounds=5")["verdict"] == "whole"
+        merged = ad_hoc("membership_info", 'driver_config={"timeout":10}')
         assert merged["verdict"] == "whole", "the topology's cookie and port still apply"
-        own = ad_hoc("membership_info", "-a", "strategy=static")["msg"]
+        own = ad_hoc("membership_info", "strategy=static", name="")["msg"]
         assert own == "topology 'default': config.nodes: is required by 'static'", (
             "with the argument strategy, no variable is used"
         )

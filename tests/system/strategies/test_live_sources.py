@@ -59,6 +59,7 @@ def test_inventory_lookup_and_module_use_the_same_source_paths_and_vault_passwor
     """One password is on the command line. The other is in the ansible.cfg of the directory where Ansible starts."""
     config = {**INVENTORY["config"], "sources": ["one.yml", "two.yml"]}  # type: ignore[dict-item]
     file = cluster_file(tmp_path, ["127.0.0.2", "127.0.0.3"], chat={**INVENTORY, "config": config}, web=COMMAND)
+    file.write_text(f"{file.read_text()}topology_hosts: true\n")
     for name, address in (("one", "127.0.0.2"), ("two", "127.0.0.3")):
         (tmp_path / name).write_text(f"password-{name}")
         secret = VaultSecret(f"password-{name}".encode())  # type: ignore[no-untyped-call]
