@@ -254,6 +254,7 @@ class Jobs:
     ) -> subprocess.CompletedProcess[str]:
         binaries = Path(sys.executable).parent
         environment = {
+            "PYTHONWARNINGS": "ignore:DSA is deprecated",  # Ansible imports it, which would add two events
             "ANSIBLE_HOST_KEY_CHECKING": "False",
             "HOME": str(root / "home"),
             "LANG": "C.UTF-8",

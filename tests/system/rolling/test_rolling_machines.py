@@ -6,6 +6,7 @@
 import json
 import re
 import shlex
+import sys
 from collections.abc import Iterator
 from functools import partial
 
@@ -153,7 +154,8 @@ def test_own_play_needs_serial_and_then_finds_each_member_by_its_host(etcd: tupl
 @pytest.mark.runs("rolling.rst", "host_vars/kv.yml")
 def test_topology_runs_on_a_bastion(etcd: tuple[Site, Members]) -> None:
     site, _members = etcd
-    site.write("host_vars/kv.yml", GUIDE["host_vars/kv.yml"].replace("bastion.example.net", site.ssh_addresses[0]))
+    variables = GUIDE["host_vars/kv.yml"].replace("/opt/python3.15/bin/python3.15", sys.executable)
+    site.write("host_vars/kv.yml", variables.replace("bastion.example.net", site.ssh_addresses[0]))
     gate = {"topology": "kv", "node": "{{ inventory_hostname }}"}
     tasks = [{MAINTENANCE: gate, "delegate_to": "kv"}]
     plays = [{"hosts": "etcd[1]", "gather_facts": False, "tasks": tasks}]
