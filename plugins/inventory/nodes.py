@@ -210,6 +210,7 @@ from ..plugin_utils._inventory.source_options import (
     validate_source,
     without_secrets,
 )
+from ..plugin_utils._inventory.undo import Undo
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host_vars, keep_topologies
 lazy from ..plugin_utils._inventory.named_hosts import NamedHosts  # most runs add no node
 
@@ -481,8 +482,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 f"topology {topology!r}: your inventory already has the group {group!r}, so no node was added to it. "
                 "Rename the topology or your group."
             )
-        before = {name: (dict(host.vars), list(host.groups)) for name, host in self.inventory.hosts.items()}
-        groups = set(self.inventory.groups)
+        self._undo = Undo(self.inventory)
         try:
             listed = [{f"node_{key}": value for key, value in {"port": None, **node}.items()} for node in nodes]
             listed = list(filter(self._passes_filters, listed))
@@ -497,21 +497,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     self._add_node(topology, group, variables)
         except AnsibleError as error:
             # A play on only some of the nodes would look like a play on the whole cluster.
-            self._restore(before, groups)
+            self._undo.restore()
             raise PluginError(
                 f"topology {topology!r}: {error}; no node of this topology was added to the inventory"
             ) from None
-
-    def _restore(self, hosts: Mapping[str, tuple[dict[str, Any], list[Group]]], groups: set[str]) -> None:
-        """Take back all that was added to the inventory since it had these hosts and groups."""
-        for name, host in list(self.inventory.hosts.items()):
-            host.vars, earlier = hosts.get(name, ({}, []))
-            for group in set(host.groups).difference(earlier):
-                group.remove_host(host)
-            if name not in hosts:
-                self.inventory.remove_host(host)
-        for new in set(self.inventory.groups) - groups:
-            self.inventory.remove_group(self.inventory.groups[new])
 
     def _passes_filters(self, variables: Mapping[str, Any]) -> bool:
         self.templar.available_variables = variables
@@ -547,9 +536,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             topology, self._check_host_name_unused, topology, label, variables["node_name"]
         ):
             return
-        host = self.inventory.hosts[
-            self.inventory.add_host(host_name(topology, label), self.inventory.add_group(group))
-        ]
+        name = host_name(topology, label)
+        self._undo.remember_host(name)
+        host = self.inventory.hosts[self.inventory.add_host(name, self.inventory.add_group(group))]
         if connection and CONTAINER_VARIABLE not in self.inventory.groups[group].get_vars():
             self.inventory.set_variable(group, CONTAINER_VARIABLE, CONTAINER)
         _set_vars(host, {**variables, DISCOVERED_VARIABLE: True, **connection})
@@ -567,6 +556,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             for key, one in self.get_option("compose").items()
             if not (key.startswith("ansible_") or key in own)
         }
+        self._undo.remember_host(name)
         self._named_hosts.add(name, group_name(topology), variables)
         self._construct(topology, name, variables, compose)
 
@@ -581,6 +571,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 )
             self._named_hosts.check_name(name, node, _FILES_BY_INVENTORY[self.inventory])
         for name, variables in chosen.items():
+            self._undo.remember_host(name)
             self._named_hosts.add(name, group, variables)
             self._construct(topology, name, variables, self.get_option("compose"))
 

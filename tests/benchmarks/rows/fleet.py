@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks ``converge`` and ``rolling`` on healthy topologies against a trivial play on as many hosts."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any
 
 from tests.benchmarks import cpu_time_of_children
 from tests.benchmarks.commands import Commands, static
@@ -20,6 +19,7 @@ _CONVERGE = "selfheal.cluster.converge"
 _DEBUG = "one debug task per topology"
 _TENTH = "a tenth of the topologies"
 _SERIAL = "debug with serial: 1"
+_ONLY_HOSTS = frozendict(discover=False, topology_hosts=True)
 _PAIRS = 21
 """Single pairs differ by a tenth or more, so the median needs many."""
 
@@ -31,11 +31,10 @@ def findings(quick: bool) -> Iterator[Finding]:
         ping = commands.playbook("ping", {"ansible.builtin.ping": {}}, "topologies")
         debug = commands.playbook("debug", {"ansible.builtin.debug": {}}, "topologies")
 
-        def command(count: int, playbook: str | Path = _CONVERGE, has_hosts: bool | None = True) -> Command:
+        def command(count: int, playbook: str | Path = _CONVERGE, options: Mapping[str, bool] = _ONLY_HOSTS) -> Command:
             topologies = {f"chat{number}": static(nodes) for number in range(count)}
-            file: dict[str, Any] = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
-            file["topology_hosts"] = has_hosts
-            return "ansible-playbook", "-i", commands.write(f"of{count}{has_hosts}.cluster.yml", file), playbook
+            file = {"plugin": "selfheal.cluster.nodes", **options, "topologies": topologies}
+            return "ansible-playbook", "-i", commands.write(f"of{count}{''.join(options)}.cluster.yml", file), playbook
 
         def seconds(runs: int, ways: dict[str, Command]) -> dict[str, list[float]]:
             rivals = {name: partial(commands.run, *way) for name, way in ways.items()}
@@ -52,7 +51,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         by_name = {"ansible.builtin.import_role": {"name": _CONVERGE}, "vars": {"topology": "chat0"}}
         module = {"selfheal.cluster.membership": {"topology": "chat0"}}
         ours, theirs = (
-            command(1, commands.playbook(name, task, "localhost"), None)
+            command(1, commands.playbook(name, task, "localhost"), {"discover": False})
             for name, task in (("by_name", by_name), ("module", module))
         )
         yield cpu_time("Converge with the role, by name", 1, ours, "the module", theirs, 1.25)
@@ -72,7 +71,8 @@ def findings(quick: bool) -> Iterator[Finding]:
         values = seconds(_PAIRS, {"converge": command(count), _DEBUG: command(count, debug)})
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.4})
 
-        yield from _large_fleet(commands, 10 * count, {"converge": command(10 * count), _TENTH: command(count)})
+        ways = {"converge": command(10 * count, options={}), _TENTH: command(count, options={})}
+        yield from _large_fleet(commands, 10 * count, ways)
 
 
 def _large_fleet(commands: Commands, size: int, ways: dict[str, Command]) -> Iterator[Finding]:
