@@ -20,5 +20,6 @@ async def read_cluster(
     driver.listed_as = state.table.source_names_by_member_id
     driver.known_revision = state.cluster.known_revision
     observation = await driver.observe(nodes, policy.with_resolved_scope(discovery).is_member_in_scope)
-    state.claims.record_answer(observation)
+    if observation.peer_lists and state.store.state.never_read:
+        state.store.update(lambda stored: setattr(stored, "never_read", False))
     return observation

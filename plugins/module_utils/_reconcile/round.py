@@ -346,6 +346,8 @@ class Round:
             draft.observation.name_in_source(name, self._state.table.source_names_by_member_id) for name in candidates
         }
         self._state.claims.check_other_topologies(names, draft.observation.members, exact)
+        if own := self._state.claims.listed_before_edit - self._state.store.state.once_listed:
+            self._state.store.update(lambda state: setattr(state, "once_listed", state.once_listed | own))
 
     def _make_final_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation

@@ -16,13 +16,13 @@ from ..._strategies.registry import get_capabilities, has_cross_check
 from ..copies.project_copies import ProjectCopies
 from ..copies.replicas import Replicas
 from ..events.schedule_health import record_scheduled_run
+from ..rules.claims import record_listed_nodes
 from ..storage.clock import format_utc, iso_time
 from ..storage.identity import hash_topology_on_any_controller
 from ..storage.jobs import RunContext
 from ..storage.restores import is_unusual_gap
 from ..storage.schema import State
 from ..storage.store import StateStore
-from .claims import record_listed_nodes
 from .maintenance import source_names_in_maintenance
 
 _KEPT_GAPS = 5

@@ -16,13 +16,8 @@ from typing import Any, NamedTuple
 from ..._io.sharing import get_shared_instance
 from ..._model.addresses import canonical_ip
 from ..._model.findings import Code, Finding
-from ..._model.nodes import Discovery
-from ..._model.observation import Observation
-from ..._model.policy import Policy
-from ..._planner.absence import seconds_counted_as_absent
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
 from ..storage.clock import ClockReading, format_utc
-from ..storage.records import AbsenceCount
 from ..storage.schema import State, decode_state
 from ..storage.store import StateStore
 from .definitions import is_withdrawn
@@ -30,7 +25,6 @@ from .definitions import is_withdrawn
 _HOUR, _DAY = 3600.0, 86400.0
 _ADDRESS_COMPARISON_WINDOW = 600.0
 """Addresses are compared only if polled within these seconds, in which a cluster does not replace all its addresses."""
-_MAX_UNLISTED = 4096
 _INDEX_LIFETIME = 5.0
 _UNREADABLE_STATE_MESSAGE = (
     "the state in {0.location} (option memory) is damaged or from a newer selfheal.cluster, so nodes that may belong "
@@ -66,18 +60,15 @@ class OtherTopologyNodeFinder:
     """Checks whether other topologies still list the members that this topology is about to prune.
 
     ``found``: the result of the last check. It maps each such node to the explanation for users.
+    ``listed_before_edit``: those of the nodes that this topology has listed before its source or scope was edited.
     """
 
     def __init__(self, backend: StateBackend | None, store: StateStore, warn: Callable[[Finding], None]) -> None:
         self.found: dict[str, str] = {}
+        self.listed_before_edit: frozenset[str] = frozenset()
         self._backend = backend
         self._store = store
         self._warn = warn
-
-    def record_answer(self, observation: Observation) -> None:
-        """Let this topology's claims count, once it has read its cluster. A wrong cookie must keep no member."""
-        if observation.peer_lists and self._store.state.never_read:
-            self._store.update(lambda state: setattr(state, "never_read", False))
 
     def check_other_topologies(self, names: Set[str], members: Set[str] | None, exact: bool) -> None:
         """Check which of these nodes are listed by other topologies, and store the result in ``found``.
@@ -87,7 +78,7 @@ class OtherTopologyNodeFinder:
         :param exact: whether to read all state files instead of a cached index. The index can be minutes old, so
             this must be True before a prune.
         """
-        self.found = {}
+        self.found, self.listed_before_edit = {}, frozenset()
         backend = self._backend
         if not backend or not names or self._store.is_out_of_reach:
             return
@@ -103,38 +94,7 @@ class OtherTopologyNodeFinder:
             self.found[claim.node] = claim.detail
             if claim.problem:
                 self._warn(Finding(claim.problem, Code.STATE_UNAVAILABLE))
-        # A node that the source listed before an edit is no guest.
-        if own := {claim.node for claim in claims if claim.is_own} - self._store.state.once_listed:
-            self._store.update(lambda state: setattr(state, "once_listed", state.once_listed | own))
-
-
-def record_listed_nodes(
-    state: State, discovery: Discovery, policy: Policy, gap: float | None, cross_checked: bool
-) -> None:
-    """Update this topology's stored node list. Other topologies must not prune the nodes on that list.
-
-    The list has every node that the discovery source lists. A node that disappears from the source stays on the list
-    until it has been absent long enough to be pruned.
-
-    :param gap: the seconds since the previous poll, or None if this discovery is too unreliable to show that a node is
-        absent.
-    :param cross_checked: whether the discovery included the source's second check for running nodes, if it has one.
-    """
-    lists_all = discovery.authoritative or policy.prune_unauthoritative
-    period = policy.absent_for_live if lists_all and cross_checked else _DAY
-    listed = {name: state.nodes.get(name) for name in discovery.still_running}
-    listed.update((node.name, node.address) for node in discovery.nodes)
-    unlisted = {name: state.unlisted.get(name, AbsenceCount()) for name in state.nodes if name not in listed}
-    if gap is not None:
-        passed = seconds_counted_as_absent(gap, period)
-        unlisted = {
-            name: AbsenceCount(polls + 1, seconds + passed if polls else 0.0)
-            for name, (polls, seconds) in unlisted.items()
-        }
-    claimed = [name for name, (polls, seconds) in unlisted.items() if polls < policy.confirmations or seconds < period]
-    claimed = claimed[-_MAX_UNLISTED:]
-    state.nodes = {**{name: state.nodes[name] for name in claimed}, **listed}
-    state.unlisted = {name: unlisted[name] for name in claimed}
+        self.listed_before_edit = frozenset(claim.node for claim in claims if claim.is_own)
 
 
 def _find_claims(
