@@ -19,6 +19,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import NodeListSnapshot
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.copying import (
@@ -65,11 +67,12 @@ def test_growing_revision_is_written_only_with_another_change(memory, relay):
 
     def is_written(*revision):
         relay.requests.clear()
-        state.cluster.record_cluster(MemberTable("etcd", (), revision=DataRevision("c", *revision)), True)
+        seen = Observation({}, member_table=MemberTable("etcd", (), revision=DataRevision("c", *revision)))
+        state.recorder.record_observation(Discovery.complete([]), seen, VotingRules(reversible=False), Stage.FINAL)
         return any(method != "GET" for method, _path in relay.requests)
 
     assert [is_written(5), is_written(6), is_written(7), is_written(1, True)] == [True, False, False, True]
-    assert five(memory).open_state().cluster.known_revision == ("c", 7, True)
+    assert five(memory).open_state().store.state.data_revision == ("c", 7, True)
 
 
 def test_run_only_connects_a_mesh_while_the_api_is_down(memory, relay):

@@ -10,6 +10,7 @@ from .._model.plan import CONNECT
 from .._model.reasons import Reason
 from .._rules.base import describe_wait_for_silent_members
 from .._rules.tables.replaceable import ReplaceableMemberRules
+from .._state.rules.readings import Extras, Stage
 from .ownership import refuse_if_other_play_holds
 from .poll import ClusterPoll
 from .reconnect import Reconnector
@@ -78,7 +79,9 @@ def _delete_records(session: Session, poll: ClusterPoll, members: Selection) -> 
         return
     if not session.request.check_mode:
         replaced = {poll.records[name].id: name for name in members.names if session.is_replaced(name, poll)}
-        session.state.successors.record_members(poll.observation.member_table, poll.discovery.nodes, replaced)
+        session.state.recorder.record_observation(
+            poll.discovery, poll.observation, session.driver.rules, Stage.MAINTENANCE, Extras(replaced=replaced)
+        )
         session.state.maintenance.replace_records(records)
     session.outcome.add_operation("clear")
 

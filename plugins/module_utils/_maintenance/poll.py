@@ -11,7 +11,7 @@ from typing import NamedTuple
 from .._drivers.base import Driver
 from .._io.debug_log import log_discovery
 from .._model.errors import RoundAborted
-from .._model.nodes import FAILED, Discovery
+from .._model.nodes import FAILED, Discovery, pod_of_node
 from .._model.observation import Observation, without_other_applications
 from .._model.policy import Policy
 from .._model.readiness import ReplicationState
@@ -19,7 +19,7 @@ from .._reconcile.cluster_reading import read_cluster
 from .._reconcile.debug_log import log_observation
 from .._reconcile.stored_facts import with_stored_facts
 from .._rules.stopping import StopRules
-from .._state.safeguards.maintenance import pod_of_node
+from .._state.rules.readings import Stage
 from .._state.storage.records import MaintenanceRecord
 from .._state.topology_state import TopologyState
 
@@ -86,7 +86,7 @@ class ClusterReader:
         self._driver.start_run()  # so that a member that has timed out is queried again
         for _attempt in range(2 if observe_twice else 1):
             observation = await read_cluster(self._driver, self._state, policy, discovery, discovery.nodes)
-        self._state.cluster.record_fork(discovery, observation)
+        self._state.recorder.record_observation(discovery, observation, self._driver.rules, Stage.MAINTENANCE)
         observation = with_stored_facts(observation, discovery, self._state)
         discovery, observation = without_other_applications(discovery, observation)
         log_observation(observation)

@@ -27,6 +27,8 @@ from .._reconcile.machines import find_machines
 from .._reconcile.runs import run_in_new_event_loop
 from .._results.events import Emit
 from .._results.findings import finding_to_result, format_warnings, group_findings
+from .._state.rules.cluster import describe_mismatch
+from .._state.rules.readings import Stage
 from .._state.storage.clock import iso_time
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
@@ -105,9 +107,11 @@ class MaintenanceRun:
             members = await self._select_members(poll)
             outcome.poll, outcome.members = poll, members
             if request.is_present:
-                if not request.check_mode:  # so that the member returns only to this cluster
-                    state.cluster.record_cluster(poll.observation.member_table, may_replace=False)
-                if mismatch := state.cluster.describe_mismatch(poll.observation.member_table):
+                if not request.check_mode:
+                    state.recorder.record_observation(poll.discovery, poll.observation, driver.rules, Stage.BEFORE_STOP)
+                if mismatch := describe_mismatch(
+                    state.store.state, self._topology.policy, poll.observation.member_table
+                ):
                     cause = f"a member that returns empty cannot rejoin, because {mismatch}"
                     outcome.findings.append(Finding(cause, Code.STOP_RISK))
                 await Beginning(session).run(poll, members)

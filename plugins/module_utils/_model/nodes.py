@@ -222,6 +222,11 @@ class Discovery:
         return any(one.is_generated for one in self.possible_sources(member) or (self,))
 
 
+def pod_of_node(node: Node | None) -> str:
+    name = node and node.attributes.get("pod_name")
+    return f"{node.attributes.get('namespace')}/{name}" if node and name else ""
+
+
 def _as_findings(reasons: Sequence[Finding | str], code: Code) -> tuple[Finding, ...]:
     return tuple(one if isinstance(one, Finding) else Finding(one, code) for one in reasons)
 

@@ -112,7 +112,7 @@ class AbsenceCounter:
         may_be_empty: bool = False,
     ) -> None:
         self._period = period
-        self._caches = caches
+        self.caches = caches
         self._samples = samples
         self._may_be_empty = may_be_empty
         self.polls = polls or PollHistory()
@@ -130,7 +130,7 @@ class AbsenceCounter:
             for name in discovery.names.intersection(polls.missing):
                 polls.missing[name] = polls.missing[name]._replace(counted_from=polls.counted)
             return
-        if self._caches.may_predate_earlier_queries(discovery.answers, polls.answers):
+        if self.caches.may_predate_earlier_queries(discovery.answers, polls.answers):
             # A cached answer is not a poll, but it still resets the absence of the nodes that it lists.
             for name in discovery.names - polls.nodes_in_last_poll:
                 absent = polls.missing.get(name, MissingMember(0.0, now, False))
@@ -203,7 +203,7 @@ class AbsenceCounter:
             polls.proof if self._period and self._has_recent_partial_answers(now) else "",
             {name: now - absent.since for name, absent in polls.missing.items()},
             stopped={name: 0.0 if at is None else polls.counted - at for name, at in polls.stops.items()},
-            cached_for=self._caches.seconds_until_fresh(polls.answers),
+            cached_for=self.caches.seconds_until_fresh(polls.answers),
         )
 
     def _has_recent_partial_answers(self, now: float) -> bool:

@@ -156,7 +156,7 @@ class Announcer:
         is_empty = seen.discovery.status == COMPLETE and not (seen.discovery.nodes or seen.observation.peer_lists)
         stored = self._state.store.state
         # Only the state of a mesh whose former members are queried has list owners.
-        are_stopped = bool(stored.list_owners) and roster.keys().isdisjoint(stored.processes)
+        are_stopped = bool(stored.list_owners) and roster.keys().isdisjoint(stored.known_nodes.processes)
         return is_empty and self._policy.allow_empty and (are_stopped or not roster)
 
     def _describe_change(self, change: RosterChange, record: RunRecord, planned: Mapping[str, str]) -> Event:

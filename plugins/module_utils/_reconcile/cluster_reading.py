@@ -18,8 +18,5 @@ async def read_cluster(
     """Ask these nodes for their members. The driver first gets what earlier runs have learnt about them."""
     driver.last_listed = state.processes.find_last_addresses(discovery)
     driver.listed_as = state.table.source_names_by_member_id
-    driver.known_revision = state.cluster.known_revision
-    observation = await driver.observe(nodes, policy.with_resolved_scope(discovery).is_member_in_scope)
-    if observation.peer_lists and state.store.state.never_read:
-        state.store.update(lambda stored: setattr(stored, "never_read", False))
-    return observation
+    driver.known_revision = None if policy.allow_new_cluster else state.store.state.data_revision
+    return await driver.observe(nodes, policy.with_resolved_scope(discovery).is_member_in_scope)

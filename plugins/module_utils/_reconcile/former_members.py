@@ -6,7 +6,7 @@
 from collections.abc import Iterator, Sequence, Set
 
 from .._model.findings import Code, Finding
-from .._model.nodes import Discovery, Node
+from .._model.nodes import COMPLETE, Discovery, Node
 from .._model.observation import Observation
 from .._model.policy import Policy
 from .._planner.prune import undesired_members
@@ -76,7 +76,8 @@ class FormerMembers:
 
 def describe_unrelated_list(discovery: Discovery, state: TopologyState, policy: Policy) -> Iterator[Finding]:
     """Yield why no handover follows a list that is new to the state. It may be a new side, or another cluster."""
-    if not (policy.handover_for and discovery.nodes and discovery.names.isdisjoint(state.store.state.processes)):
+    is_new = discovery.nodes and discovery.names.isdisjoint(state.store.state.known_nodes.processes)
+    if not (policy.handover_for and is_new and discovery.status == COMPLETE):
         return
     foreign = state.processes.find_foreign_nodes(discovery)
     for owner in sorted({owner for name, owner in foreign.owners.items() if name not in foreign.shared}):

@@ -10,6 +10,7 @@ from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._planner.gates import ChangeBlockers
 from .._rules.base import Rules
+from .._state.rules.cluster import describe_mismatch
 from .._state.topology_state import TopologyState
 
 
@@ -30,7 +31,7 @@ def read_gates(
         paused=state.pause.pause_message(),
         pending_change=state.table.pending_change(rules.request_check(observation)),
         recent_connects=recent_connects,
-        new_cluster=state.cluster.describe_mismatch(observation.member_table),
+        new_cluster=describe_mismatch(state.store.state, state.recorder.run.policy, observation.member_table),
         maintenance=maintenance,
         table_maintenance=min(maintenance.values(), default=None) if rules.keeps_table else None,
         out_of_reach=state.store.problem if state.store.is_out_of_reach else None,

@@ -7,6 +7,7 @@ import asyncio
 import logging
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 
 from .._drivers.base import Driver
 from .._model.errors import ClusterError, RoundAborted
@@ -170,6 +171,7 @@ class Reconciler:
         self._announcer.start_run()
         self.record.describe_overdue = self._announcer.describe_overdue
         self._context.executor.harm.start_run(is_read_only)
+        self._state.recorder.run = replace(self._state.recorder.run, is_read_only=is_read_only)
         self._state.copies.is_read_only = is_read_only and not self._state.copies.is_installation
 
     async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: asyncio.Event | None) -> WorkLeft:

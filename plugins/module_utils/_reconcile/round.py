@@ -23,6 +23,8 @@ from .._planner.obstacles import explain_obstacles, override_to_make_current
 from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._rules.base import Rules
+from .._state.rules.cluster import without_members
+from .._state.rules.readings import Extras, Stage
 from .confirmation import confirm_discovery
 from .debug_log import log_plan
 from .executor import Outcomes, failed_nodes, pending_nodes, pruned_nodes
@@ -139,7 +141,8 @@ class Round:
         self._find_members_listed_by_other_topologies(
             draft, exact=may_change or (self._mode is RunMode.CHECK and bool(draft.plan.prunes))
         )
-        self._state.cluster.record_cluster(draft.observation.member_table, may_replace=self._mode is RunMode.APPLY)
+        extras = Extras(listed_before_edit=self._state.claims.listed_before_edit)
+        self._inputs.store_observation(draft.discovery, draft.observation, Stage.FINAL, extras)
         final = self._make_final_plan(draft.discovery, draft.earlier, draft.observation)
         if self._mode is RunMode.CHECK:
             self._record.record_check_mode_prediction(final.plan, self._driver.preparation)
@@ -175,6 +178,8 @@ class Round:
         """Discover, observe, plan and confirm. Return the plan, and whether it had work before it was confirmed."""
         discovery = await self._inputs.discover()
         self._left = WorkLeft(ttl=discovery.ttl)
+        for finding in describe_unrelated_list(discovery, self._state, self._inputs.policy):
+            self._record.add_finding(finding)
         discovery, observation = await self._inputs.observe_last_members(
             discovery, await self._inputs.observe(discovery)
         )
@@ -185,7 +190,6 @@ class Round:
             draft = await self._wait_until_settled(draft)
             discovery = draft.discovery
         self._record_initial_plan(draft)
-        self._forget_evictions(discovery, draft.observation)
         if draft.observation.is_synchronising and not draft.plan.prunes:
             return draft, True
         joins_first = self._joins_first and self._driver.rules.is_mesh and _joins_responding_node(draft)
@@ -233,29 +237,14 @@ class Round:
                 break
         return draft
 
-    def _forget_evictions(self, discovery: Discovery, observation: Observation) -> None:
-        """Forget the forced leaves of the nodes that are wanted again."""
-        if self._mode is not RunMode.APPLY or not self._state.store.state.evictions:
-            return
-        wanted = discovery.names - self._executor.harm.held_nodes
-        # An old list does not excuse a node that is back by itself.
-        if self._state.copies.find_superseded(discovery) or self._state.replicas.find_disagreement():
-            wanted = wanted.difference(*observation.peer_lists.values())
-        self._state.evictions.forget(wanted, observation)
-
     async def _check_former_members(self, draft: PlanWithInputs, is_postponed: bool) -> PlanWithInputs:
         """Report the former members that still run apart, or return a plan that links them for a handover.
 
         :param is_postponed: whether the next round does this, because a host that is gone costs a timeout.
         """
-        discovery, processes, may_write = draft.discovery, self._state.processes, self._mode is RunMode.APPLY
+        discovery, processes = draft.discovery, self._state.processes
         if not self._driver.rules.is_mesh:
             return draft
-        is_complete = discovery.status == COMPLETE
-        for finding in describe_unrelated_list(discovery, self._state, self._inputs.policy) if is_complete else ():
-            self._record.add_finding(finding)
-        if may_write:
-            processes.record_members(discovery, draft.observation)
         vanished = processes.find_vanished(discovery, draft.observation)
         self._left = self._left._replace(is_postponed=bool(vanished) and is_postponed)
         if is_postponed or not vanished:
@@ -265,12 +254,14 @@ class Round:
         if incarnations is None:
             return draft
         answering = frozenset(name for name, one in incarnations.items() if one)
-        if not is_complete:  # only the events use this. What has failed the source may also hide a running node
-            processes.forget_stopped(
-                [one for one in vanished if incarnations.get(one.name) != ""], incarnations, may_write
-            )
+        is_complete = discovery.status == COMPLETE
+        # What has failed the source may also hide a running node.
+        certain = [one for one in vanished if is_complete or incarnations.get(one.name) != ""]
+        stopped = processes.find_stopped(certain, incarnations)
+        self._inputs.store_observation(discovery, draft.observation, Stage.DRAFT, Extras(stopped=stopped))
+        if not is_complete:
             return draft
-        running = processes.forget_stopped(vanished, incarnations, may_write)
+        running = [one for one in vanished if one.name not in stopped]
         former = FormerMembers(running, answering, discovery, self._state, self._inputs.policy)
         if former.may_hand_over and discovery.nodes:
             self._inputs.old_side = former.nodes
@@ -318,7 +309,7 @@ class Round:
         given, count, caches = (
             self._context.topology.policy,
             self._inputs.policy.confirmations,
-            self._state.absence.caches,
+            self._state.recorder.caches,
         )
         interval = given.confirmation_interval if given.confirmations > 1 else 0.0
         with self._record.phases.measure("confirm"):
@@ -346,8 +337,6 @@ class Round:
             draft.observation.name_in_source(name, self._state.table.source_names_by_member_id) for name in candidates
         }
         self._state.claims.check_other_topologies(names, draft.observation.members, exact)
-        if own := self._state.claims.listed_before_edit - self._state.store.state.once_listed:
-            self._state.store.update(lambda state: setattr(state, "once_listed", state.once_listed | own))
 
     def _make_final_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
@@ -383,7 +372,8 @@ class Round:
     ) -> PlanWithInputs:
         """Wait until the members report the completed changes, and return a plan of the remaining work."""
         discovery, earlier = applied.discovery, applied.earlier
-        self._state.cluster.record_removal(pruned_nodes(outcomes))
+        if self._state.store.state.cluster and (removed := pruned_nodes(outcomes)):
+            self._state.store.replace_state(lambda state: without_members(state, removed))
         pending = pending_nodes(outcomes)
         not_awaited = failed_nodes(outcomes) | pending | left_out
         staying = {one for one in applied.observation.processes if one[0] not in pruned_nodes(outcomes)}
@@ -398,7 +388,7 @@ class Round:
 
         observation = await self._inputs.settle(discovery, earlier, is_over)
         discovery, observation = await self._inputs.observe_last_members(discovery, observation)
-        self._state.absence.record_members(observation)  # a node that joins under a removed member's name is new
+        self._inputs.store_observation(discovery, observation, Stage.FINAL, Extras())
         if observation.member_table:
             has_ended = bool(outcomes) and not _has_unknown_outcome(outcomes)
             added = pending - {
@@ -407,9 +397,7 @@ class Round:
             self._state.table.record_added_members(
                 observation.member_table, lambda entry: entry.name in added, has_ended
             )
-            self._state.cluster.record_cluster(observation.member_table, may_replace=True)
         if self._driver.rules.is_mesh:
-            self._state.processes.record_members(discovery, observation)
             self._report_handover(discovery, observation)
         harm = await self._executor.harm.find_harm(discovery.nodes, observation)
         if harm:

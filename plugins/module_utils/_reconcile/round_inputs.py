@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the source and the cluster for one round, and calls the planner with what it has read."""
+"""Reads the source and the cluster for one round, advances the state by each reading, and calls the planner."""
 
 import os
 from collections import Counter
@@ -26,7 +26,8 @@ from .._planner.protection import is_protected
 from .._results.address_advice import with_address_advice, with_port_forward_advice
 from .._results.record import RunRecord
 from .._rules.base import Rules
-from .._state.safeguards.aliases import record_aliases
+from .._state.rules.readings import Extras, Stage
+from .._state.safeguards.aliases import find_aliases_elsewhere
 from .._state.topology_state import TopologyState
 from .._strategies.registry import get_declared_options, has_cross_check
 from .cluster_reading import read_cluster
@@ -34,7 +35,7 @@ from .debug_log import log_observation
 from .executor import PlanExecutor
 from .gates import read_gates
 from .named_members import NamedMembers
-from .stored_facts import with_stored_facts
+from .stored_facts import read_absence_evidence, with_stored_facts
 
 _SOURCE_LAGS = (
     "no listed node responds, but other members of the cluster do, so the source is probably late, as behind a DNS "
@@ -137,18 +138,11 @@ class RoundInputs:
         ):
             discovery = await self._context.poll(attempt, delay)
         log_discovery(discovery)
-        self._state.absence.record_discovery(discovery, attempt)
+        self._state.recorder.record_discovery(discovery, attempt)
         return discovery
 
     async def observe(self, discovery: Discovery) -> Observation:
         observation = await self.read_views(discovery)
-        if not (self._driver.rules.keeps_table or self._driver.rules.reversible):
-            self._state.absence.restart_timers_of_returned_members(observation)
-        self._state.absence.record_members(observation)
-        self._state.never_listed.record(discovery, observation)
-        self._state.never_listed.forget_former_members(discovery, observation)
-        record_aliases(self._state.store, self.policy.protect, discovery, observation)
-        self._state.cluster.record_fork(discovery, observation)
         self._state.pause.read_other_states(discovery, observation, may_be_old=True)
         return observation
 
@@ -160,8 +154,6 @@ class RoundInputs:
         If the members of the last run respond, the discovery becomes partial, so that none of them can be removed.
         """
         state, policy = self._state.store.state, self.policy.with_resolved_scope(discovery)
-        if not discovery.names.isdisjoint(observation.peer_lists):
-            self._state.processes.end_lag()
         are_down = not observation.peer_lists and all(
             why.code in NO_ANSWER_CODES for why in observation.unreachable.values()
         )
@@ -170,12 +162,13 @@ class RoundInputs:
         members = frozenset(state.members) if self._last.members is None else self._last.members
         self._last.members = frozenset()
         # A guest, a node that refused to leave, or a node of another cluster does not show that there was a deploy.
-        known = discovery.names.union(state.evictions, self._state.processes.find_foreign_nodes(discovery).owners)
+        foreign = self._state.processes.find_foreign_nodes(discovery).owners
+        known = discovery.names.union(state.known_nodes.evictions, foreign)
         new = (name for name in members - known if not is_protected(name, policy))
         self._unlisted = [Node(name) for name in sorted(filter(policy.is_member_in_scope, new))]
-        if self._unlisted and (found := await self.read_views(discovery)).peer_lists:
-            self._state.processes.record_lag()
-            return discovery.derive(problems=[_SOURCE_LAGS]), found
+        late = discovery.derive(problems=[_SOURCE_LAGS])
+        if self._unlisted and (found := await self.read_views(late)).peer_lists:
+            return late, found
         return discovery, observation
 
     async def read_views(self, discovery: Discovery) -> Observation:
@@ -190,11 +183,14 @@ class RoundInputs:
             observation = with_port_forward_advice(observation, bool(os.environ.get("KUBERNETES_SERVICE_HOST")))
         log_observation(observation)
         if observation.member_table:
-            self._state.table.record_member_names(observation.member_table, discovery.names)
-            self._state.successors.record_members(observation.member_table, discovery.nodes)
-            if self._driver.needs_last_addresses:
-                self._state.processes.record_addresses(observation.member_table, discovery)
+            self._state.table.note_member_ids(observation.member_table)
+        aliases = find_aliases_elsewhere(self._state.store, self.policy.protect, discovery, observation)
+        self.store_observation(discovery, observation, Stage.DRAFT, Extras(aliases=aliases))
         return observation
+
+    def store_observation(self, discovery: Discovery, observation: Observation, stage: Stage, extras: Extras) -> None:
+        rules, needs_addresses = self._driver.rules, self._driver.needs_last_addresses
+        self._state.recorder.record_observation(discovery, observation, rules, stage, extras, needs_addresses)
 
     def _nodes_to_observe(self, discovery: Discovery) -> Sequence[Node]:
         others = (node for node in (*self.old_side, *self._unlisted) if node.name not in discovery.names)
@@ -220,17 +216,8 @@ class RoundInputs:
         observation = replace(observation, is_synchronising=True) if self.is_synchronising else observation
         connects = self._context.executor.connects.count_recent(observation) if is_final else {}
         gates = read_gates(state, rules, discovery, observation, connects, self.broken_paths)
-        pruned, absence = state.prune_budget.recently_pruned_nodes(), state.absence.absence_evidence(state.claims.found)
-        old_side = frozenset(node.name for node in self.old_side)
-        absence = replace(
-            absence,
-            ran_on=state.successors.find_listed_nodes(discovery.nodes),
-            old_side=old_side,
-            returned=state.evictions.find_returned(observation),
-            never_listed=state.never_listed.find(discovery, observation),
-            once_listed=state.never_listed.find_once_listed(observation),
-            aliases=state.store.state.aliases,
-        )
+        pruned, old_side = state.prune_budget.recently_pruned_nodes(), frozenset(node.name for node in self.old_side)
+        absence = replace(read_absence_evidence(state, discovery, observation), old_side=old_side)
         planned = plan(discovery, observation, policy or self.policy, rules, earlier, pruned, absence, gates=gates)
         return PlanWithInputs(discovery, earlier, observation, planned)
 

@@ -1,21 +1,47 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Adds what earlier runs have stored to an observation, for every decision that is based on one."""
+"""Reads what earlier runs have stored about the nodes, for every decision that is based on an observation."""
 
 from dataclasses import replace
 
 from .._model.nodes import Discovery
 from .._model.observation import Observation
+from .._model.policy import AbsenceEvidence
+from .._state.rules.cluster import with_known_fork
+from .._state.rules.nodes import find_once_listed, find_successors, find_unknown_to_schedule
 from .._state.safeguards.maintenance import is_abandoned
+from .._state.storage.clock import format_utc
 from .._state.topology_state import TopologyState
 
 _ABANDONED = "A rolling restart has stopped here. Repair the member, and run rolling again. It stays, because"
 
 
+def read_absence_evidence(state: TopologyState, discovery: Discovery, observation: Observation) -> AbsenceEvidence:
+    """Return what the state knows about the members that the source omits."""
+    store, stored, copies, now = state.store, state.store.state, state.copies, state.store.clock()
+    is_schedule = copies.copy.is_schedule
+    unknown = find_unknown_to_schedule(stored, discovery, observation, copies.are_written) if is_schedule else ()
+    absence = replace(
+        state.recorder.measure_absences(now.seconds),
+        claimed=state.claims.found,
+        known=stored.known_nodes.source_names,
+        no_timers=store.problem if store.is_out_of_reach else state.why_temporary,
+        ran_on=find_successors(stored, discovery.nodes),
+        returned=state.evictions.find_returned(observation),
+        never_listed=frozenset(unknown),
+        once_listed=find_once_listed(stored, observation),
+        aliases=stored.aliases,
+    )
+    if store.backend:
+        return replace(absence, clock=lambda ago: format_utc(now.wall - ago))
+    problem = f"the removal cannot be recorded, so it is postponed until this problem is fixed: {store.problem}"
+    return replace(absence, state_problem=problem if store.problem else "")
+
+
 def with_stored_facts(observation: Observation, discovery: Discovery, state: TopologyState) -> Observation:
     """Return the observation with the members that runs have added, a known fork, and why nodes may be down."""
-    observation = state.cluster.with_known_fork(observation.with_added_members(state.table.added_members))
+    observation = with_known_fork(state.store.state, observation.with_added_members(state.table.added_members))
     return _with_known_causes(_with_other_applications(observation, discovery, state), discovery, state)
 
 
@@ -25,7 +51,7 @@ def _with_other_applications(observation: Observation, discovery: Discovery, sta
     if not found or discovery.names.isdisjoint(observation.views):
         return observation
     stored = state.store.state
-    known = observation.members.union(stored.processes, stored.members, stored.maintenance)
+    known = observation.members.union(stored.known_nodes.processes, stored.members, stored.maintenance)
     return replace(observation, other_applications=found.intersection(discovery.names) - known)
 
 

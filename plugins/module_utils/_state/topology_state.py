@@ -15,25 +15,23 @@ from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.results import StateSummary
-from .copies.identity import ProjectCopy, identify_copy
-from .copies.never_listed import NeverListedMembers
+from .copies.identity import identify_copy
 from .copies.project_copies import ProjectCopies
 from .copies.replicas import Replicas
 from .events.event_log import EventLog
 from .events.run_log import RunLog
 from .events.schedule_health import ScheduleHealth
-from .safeguards.absence_tracker import AbsenceTracker
+from .recorder import Recorder
+from .rules.readings import ProjectCopy
 from .safeguards.claims import OtherTopologyNodeFinder
 from .safeguards.definitions import read_definition
 from .safeguards.evictions import Evictions
 from .safeguards.holds import Holds
 from .safeguards.intents import MembershipChangeState
-from .safeguards.known_cluster import ClusterIdentity
 from .safeguards.maintenance import MaintenanceRecords
 from .safeguards.pause import PauseSwitch
 from .safeguards.processes import MemberProcesses
 from .safeguards.prune_budget import PruneBudget
-from .safeguards.successors import Successors
 from .storage.backend import Lock, StateBackend, StateError
 from .storage.clock import ClockReading, iso_time, now
 from .storage.directory import check_directory, check_free_space
@@ -44,6 +42,7 @@ from .storage.jobs import (
     ends_with_container,
     topologies_to_make_current,
 )
+from .storage.known_nodes import KnownNode, KnownNodes
 from .storage.location import StateLocation, describe_unseen_maintenance, locate_state, turns_state_off
 from .storage.namesakes import ListedCluster
 from .storage.schedules import HOMES
@@ -85,10 +84,9 @@ class TopologyState:
         self.why_temporary = self._describe_temporary_state(backend, context.job)
         self.lock = backend.create_lock() if backend else Lock()
         self.copies = ProjectCopies(self.store, topology, copy)
-        self.replicas = Replicas(self.store, self.copies)
-        self.never_listed = NeverListedMembers(self.store, topology, copy.is_schedule)
+        self.replicas = Replicas(self.store, copy)
         self.schedule = ScheduleHealth(self.store, context.is_scheduled)
-        self.absence = AbsenceTracker(self.store, topology, context, self.why_temporary, self.copies, self.replicas)
+        self.recorder = Recorder(self.store, topology, context, self.copies)
         self.claims = OtherTopologyNodeFinder(backend, self.store, self.warn)
         self.pause = PauseSwitch(self.store, ListedCluster(topology, None), [backend] if backend else [])
         self.holds = Holds(self.store)
@@ -100,8 +98,6 @@ class TopologyState:
         self.events.is_temporary = bool(self.why_temporary)
         self.table = MembershipChangeState(self.store)
         self.processes = MemberProcesses(self.store, self.copies)
-        self.successors = Successors(self.store)
-        self.cluster = ClusterIdentity(self.store, topology.policy.allow_new_cluster)
         self._retries_backend = backend is not None
 
     @property
@@ -126,14 +122,16 @@ class TopologyState:
 
     def build_state_summary(self, discovery: Discovery | None, observation: Observation) -> StateSummary:
         """Summarize the stored state for the module result's key ``memory``."""
-        scheduled = self.store.state.scheduled
+        state, now = self.store.state, self.store.clock()
+        names = {name: observation.name_in_source(name, state.known_nodes.source_names) for name in observation.members}
+        absences = {name: state.polls.missing.get(listed_as) for name, listed_as in sorted(names.items())}
         return {
             "folder": None if self.store.is_remote else self.location,
             "location": self.location,
             "lasts": self.lasts,
-            "scheduled": None if scheduled is None else iso_time(self.store.clock().to_unix_time(scheduled)),
-            "schedule_version": self.store.state.schedule_version,
-            "missing": self.absence.missing_since(observation),
+            "scheduled": None if state.scheduled is None else iso_time(now.to_unix_time(state.scheduled)),
+            "schedule_version": state.schedule_version,
+            "missing": {name: iso_time(now.to_unix_time(one.since)) for name, one in absences.items() if one},
             "paused": self.pause.pause_message(),
             "holds": self.holds.summarize(),
             "changed": self.run_log.last_change_time(),
@@ -246,8 +244,11 @@ def _open_state_for_trial(
         backend.warn = lambda _finding: None
         with suppress(StateError):  # a trial may lack the schedule's volume
             own, stored = state.store.state, backend.read(backend.clock()) or state.store.state
-            own.node_lists, own.known, own.never_listed = stored.node_lists, stored.known, stored.never_listed
-            own.once_listed = stored.once_listed.union(stored.nodes.keys() - stored.unlisted.keys())
-            own.aliases = stored.aliases
-            own.pause = stored.pause
+            own.node_lists, own.aliases, own.pause = stored.node_lists, stored.aliases, stored.pause
+            listed = KnownNodes(dict.fromkeys(stored.nodes.keys() - stored.unlisted.keys(), KnownNode(was_listed=True)))
+            # Former members are not probed.
+            records = {
+                key: one._replace(process=None, eviction=None) for key, one in stored.known_nodes.records.items()
+            }
+            own.known_nodes = listed.merge(KnownNodes(records))
     return state

@@ -22,6 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
     membership_result,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import with_records
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.directory import topology_directory
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
@@ -69,6 +70,11 @@ class Runs:
 
     def open_state(self) -> TopologyState:
         return TopologyState(self.topology, StateFiles(str(self.folder), self.clock))
+
+    def forget_evictions(self) -> None:
+        store = self.open_state().store
+        records = {name: one._replace(eviction=None) for name, one in store.state.known_nodes.records.items()}
+        store.replace_state(lambda state: with_records(state, records))
 
     def converge(self, listed: Iterable[str] | Discovery, check: bool = False) -> MembershipResult:
         record = RunRecord("chat", False, check)

@@ -5,10 +5,9 @@
 
 import os
 import socket
-from typing import NamedTuple
 
 from ..._io.awx_job import current_awx_job
-from ..._model.revision import Revision
+from ..rules.readings import ProjectCopy
 from ..storage.jobs import SCHEDULE_VARIABLE
 from .revisions import find_installed_revision
 
@@ -17,27 +16,6 @@ ORIGIN_VARIABLE = "SELFHEAL_CLUSTER_INSTALLED_FROM"
 _HAS_TRIAL_VARIABLE = "SELFHEAL_CLUSTER_HAS_TRIAL"
 """The role ``schedule`` sets this if its installations run a trial."""
 POD_VARIABLE = "SELFHEAL_CLUSTER_POD_NAME"
-
-
-class ProjectCopy(NamedTuple):
-    """The copy of the project that a run uses: what distinguishes it from other copies, and its name in messages.
-
-    ``owner``: like ``key``, but the same for all installations of a schedule, and for a checkout and its loop.
-    ``installation``: for a schedule, the checkout and the cluster file from which it was installed.
-    ``checkout``: the cluster file, if git may know its revision. ``revision``: for a schedule, the installed revision.
-    ``has_trial``: whether the schedule's installation can make its list current, or ask the user to confirm that.
-    ``pod``: for a schedule's loop in Kubernetes, the name of its pod.
-    """
-
-    key: str = ""
-    label: str = "another copy"
-    is_schedule: bool = False
-    owner: str = ""
-    installation: str = ""
-    checkout: str = ""
-    revision: Revision | None = None
-    has_trial: bool = False
-    pod: str = ""
 
 
 def identify_copy(cluster_file: str | None, is_scheduled: bool, loops: bool = False) -> ProjectCopy:

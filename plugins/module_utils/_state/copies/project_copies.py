@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stores the node list of each copy of the user's project, and reports copies that disagree."""
+"""Describes the node list of this copy of the user's project, and reports copies that disagree."""
 
 import hashlib
 import os
@@ -21,31 +21,27 @@ from ..._model.revision import REFUSED, Revision
 from ..._planner.gates import Superseded
 from ..._planner.list_order import GivenList, find_missed_changes, has_reached_cluster
 from ..._planner.node_lists import (
-    MissedChanges,
     NodeList,
     are_related,
     list_entry,
     name_in_entry,
     select_related,
-    with_awaited_nodes,
-    with_commit,
-    with_list_of_run,
 )
 from ..._planner.prune import prune_candidates
 from ..._strategies.registry import get_capabilities, get_declared_options
+from ..rules.lists import NOT_OBSERVED, find_missed, list_member_names
+from ..rules.nodes import select_never_listed
+from ..rules.readings import OwnList, ProjectCopy
 from ..storage.clock import format_utc
 from ..storage.identity import hash_topology_on_any_controller
 from ..storage.jobs import describe_run_with_variable
 from ..storage.schema import State
 from ..storage.store import StateStore
-from .identity import ProjectCopy
-from .never_listed import select_unknown_to_schedule
 from .revisions import find_revision_of_checkout
 lazy from ..._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
 
 _FILES_VARIABLE = "SELFHEAL_CLUSTER_FILES"
 """A pod's script sets this to a checksum of the mounted project."""
-_NOT_OBSERVED = Observation({})
 _SCHEDULE_LIFETIME = 86400.0
 """Seconds after its last run for which a schedule counts as installed."""
 _GIT_REFUSES = (
@@ -60,7 +56,7 @@ _INSTALL_AGAIN = (
 class ProjectCopies:
     """Compares this run's node list with the lists of the other copies that share the state.
 
-    ``is_read_only``: whether the run stores no list, as ``status`` and check mode do.
+    ``is_read_only``: whether the run stores no list, as ``status`` does. ``are_written``: see ``OwnList``.
     ``makes_current``: whether the run's next complete list becomes the newest, even if it was superseded.
     ``is_installation``: whether the run stores its list although it only reads the cluster.
     """
@@ -72,8 +68,8 @@ class ProjectCopies:
         self._store = store
         self._copy = copy
         self._allows_empty = topology.policy.allow_empty
-        self._reads_project = any(one.reads_project for one in get_capabilities(topology.source))
-        self._has_live_source = not all(one.reads_project for one in get_capabilities(topology.source))
+        self.are_written = tuple(one.reads_project for one in get_capabilities(topology.source))
+        self._reads_project, self._has_live_source = any(self.are_written), not all(self.are_written)
         # All copies get the same answers from a source such as DNS, unless they query different names.
         key = copy.key if self._reads_project else hash_topology_on_any_controller(topology)
         self._id = _digest(key)
@@ -84,14 +80,9 @@ class ProjectCopies:
     def copy(self) -> ProjectCopy:
         return self._copy
 
-    @property
-    def list_id(self) -> str:
-        """The ID under which this copy's lists are stored."""
-        return self._id
-
     @cached_property
     def source_id(self) -> str:
-        """``list_id``, followed by an ID that copies share only if they query the same servers."""
+        """See ``OwnList``."""
         return f"{self._id} {_digest(str([_identify_servers(one) for one in self._topology.source.parts]))}"
 
     @property
@@ -99,24 +90,37 @@ class ProjectCopies:
         """Whether the source follows the cluster by itself, and so may be late."""
         return self._has_live_source
 
-    def record_list(self, state: State, discovery: Discovery, now: float) -> bool:
-        """Add the discovery's list to the state, and return False if it is superseded. ``now`` is a Unix time."""
-        missed = self._find_missed_changes(state, discovery)
-        if self._is_whole_list(discovery) and not self.is_read_only:
-            given = NodeList(self.entries(discovery), self._copy.label, now, (self._id,), self._copy.is_schedule)
-            if not missed and all(
-                one.names != given.names for one in select_related(state.node_lists, given.names)[-1:]
-            ):
-                self._has_new_list = True
-            if missed and missed.awaited:
-                state.node_lists = with_awaited_nodes(state.node_lists, given, missed, self._reads_project)
-            else:
-                state.node_lists = with_list_of_run(state.node_lists, given, not missed, self._reads_project)
-            if not missed and (revision := self._find_revision(discovery)) and revision != REFUSED:
-                state.node_lists = with_commit(state.node_lists, given.names, revision, given.is_scheduled)
-            if not missed and (twins := self._identify_twins(discovery)):
-                state.node_lists = with_list_of_run(state.node_lists, given._replace(copies=(twins,)), True, True)
-        return not (missed and missed.is_behind)
+    def describe_list(self, discovery: Discovery) -> OwnList:
+        """Return the discovery as this copy's list."""
+        copy, names, lists = self._copy, self.entries(discovery), self._store.state.node_lists
+        # Of the schedules, only a loop's pod knows whether its earlier query still runs. A trial decides by itself.
+        is_editor = copy.key and not self._reads_project and (not copy.is_schedule or (copy.pod and not copy.has_trial))
+        needs_git = not self.is_read_only or (lists and lists[-1].names != names)
+        given = GivenList(
+            names,
+            self._id,
+            twins=self._identify_twins(discovery),
+            editor=copy.label if is_editor else None,
+            revision=self._find_revision(discovery) if needs_git else None,
+            is_whole=self._is_whole_list(discovery),
+            is_live=self._is_live(discovery),
+            is_schedule=copy.is_schedule,
+            is_checkout=bool(copy.checkout),
+            has_trial=copy.has_trial,
+        )
+        revision = self.identify_revision(discovery) if copy.pod else ""
+        is_stored = not self.is_read_only
+        return OwnList(copy, given, self.are_written, self.source_id, revision, is_stored, self.makes_current)
+
+    def note_stored_list(self, own: OwnList, before: State) -> None:
+        """Note whether a discovery has stored a new list. An override then ends, so that a loop makes it only once."""
+
+        def is_newest(state: State) -> bool:
+            return any(one.names == own.given.names for one in select_related(state.node_lists, own.given.names)[-1:])
+
+        if own.is_stored and own.given.is_whole:
+            self.makes_current = False
+            self._has_new_list |= is_newest(self._store.state) and not is_newest(before)
 
     def record_effect(self, discovery: Discovery, observation: Observation, has_effect: bool) -> None:
         """Store whether the new list of a run by hand has left the cluster as it was, as a mistaken list does.
@@ -128,7 +132,7 @@ class ProjectCopies:
         applied = next((one for one in reversed(earlier) if not one.is_unapplied), None)
         if not (applied and newest.names == names and (self._has_new_list or newest.is_unapplied)):
             return
-        members = _names_in_source(state, observation)
+        members = list_member_names(state, observation)
         is_by_hand = not (self._copy.is_schedule or self._is_live(discovery))
         is_unapplied = is_by_hand and not (has_effect or has_reached_cluster(applied.names, names, members))
         self._has_new_list = False
@@ -160,16 +164,12 @@ class ProjectCopies:
         ]
         return _digest(f"{hash_topology_on_any_controller(self._topology)} {self.source_id} {written}")
 
-    def end_override(self, discovery: Discovery) -> None:
-        """Stop overriding other copies once a list is stored, so that a loop does so only once."""
-        self.makes_current &= self.is_read_only or not self._is_whole_list(discovery)
-
-    def find_superseded(self, discovery: Discovery, observation: Observation = _NOT_OBSERVED) -> Superseded | None:
+    def find_superseded(self, discovery: Discovery, observation: Observation = NOT_OBSERVED) -> Superseded | None:
         """Return what this run must not undo, or None if its copy is not behind.
 
         :param observation: the cluster as this run has seen it. Another run may just have added a member.
         """
-        missed = self._find_missed_changes(self._store.state, discovery, observation)
+        missed = find_missed(self._store.state, self.describe_list(discovery), observation)
         if not (missed and missed.is_behind):
             return None
         override = describe_run_with_variable(self._store.state.topology, "make_current")
@@ -184,7 +184,7 @@ class ProjectCopies:
 
     def summarize_superseded(self, discovery: Discovery, observation: Observation) -> SupersededResult | None:
         """Return the facts by which an installation decides whether an outdated list may become current."""
-        missed = self._find_missed_changes(self._store.state, discovery, observation)
+        missed = find_missed(self._store.state, self.describe_list(discovery), observation)
         if not (missed and missed.is_behind):
             return None
         omitted = prune_candidates(discovery, observation, self._topology.policy)
@@ -238,37 +238,12 @@ class ProjectCopies:
         if find_missed_changes(self._store.state.node_lists, GivenList(used.names, ""), discovery.names):
             return "it removes no member that this copy lists, unless a live source drops that member"
         added = discovery.names.difference(map(name_in_entry, used.names))
-        kept = select_unknown_to_schedule(added, discovery, self._store.state, self._topology)
+        kept = select_never_listed(added, discovery, self._store.state, self.are_written)
         if self._topology.policy.prune_unauthoritative:
             kept = frozenset()
         parts = (("it may remove {}", added - kept), ("it keeps each new member that it has seen running ({})", kept))
         described = [text.format(abbreviate_names(names)) for text, names in parts if names]
         return ", and ".join(described) or "it keeps the members that it lists"
-
-    def _find_missed_changes(
-        self, state: State, discovery: Discovery, observation: Observation = _NOT_OBSERVED
-    ) -> MissedChanges | None:
-        copy, names, is_whole = self._copy, self.entries(discovery), self._is_whole_list(discovery)
-        if not state.node_lists or (self.makes_current and is_whole):
-            return None
-        # Of the schedules, only a loop's pod knows whether its earlier query still runs. A trial decides by itself.
-        is_editor = copy.key and not self._reads_project and (not copy.is_schedule or (copy.pod and not copy.has_trial))
-        given = GivenList(
-            names,
-            self._id,
-            twins=self._identify_twins(discovery),
-            editor=copy.label if is_editor else None,
-            revision=self._find_revision(discovery) if state.node_lists[-1].names != names else None,
-            is_whole=is_whole,
-            is_live=self._is_live(discovery),
-            is_schedule=copy.is_schedule,
-            is_checkout=bool(copy.checkout),
-            has_trial=copy.has_trial,
-        )
-        members = _names_in_source(state, observation)
-        if given.is_live or not members:
-            members = members.union(observation.members, state.members, state.known.values())
-        return find_missed_changes(state.node_lists, given, members)
 
     def _is_live(self, discovery: Discovery) -> bool:
         return discovery.is_generated or self._has_live_source
@@ -304,13 +279,6 @@ class ProjectCopies:
         if self._copy.is_schedule:
             return f"Install the schedule again: in the newer copy, {_INSTALL_AGAIN}"
         return "Update this copy with git pull. If the change is on another branch, merge the branch"
-
-
-def _names_in_source(state: State, observation: Observation) -> frozenset[str]:
-    """Return the members by all their names. A responding node that the member table lacks is left out."""
-    table = observation.member_table
-    members = observation.members.difference(table.missing if table else ())
-    return members.union(observation.name_in_source(one, state.known) for one in members)
 
 
 def _identify_servers(source: Source) -> object:

@@ -6,16 +6,14 @@
 from collections.abc import Sequence
 
 from ..._model.names import abbreviate_names
-from ..._model.nodes import FAILED, Discovery
 from ..._planner.gates import Superseded
 from ..._planner.node_lists import name_in_entry
-from ..storage.records import Replica, Report
+from ..rules.lists import find_rivals, longest_gap
+from ..rules.readings import ProjectCopy
+from ..storage.records import Report
 from ..storage.schema import State
 from ..storage.store import StateStore
-from .project_copies import ProjectCopies
 
-_SLOW_ROUND = 60.0
-"""Seconds by which a round or a renewal may delay a pod's next round."""
 _HEAD_START = 0.2
 """Seconds in which the first pod normally links a new node. If that pod is lost, joins take this much longer."""
 _MAX_REPORTS = 500
@@ -24,9 +22,8 @@ _MAX_REPORTS = 500
 class Replicas:
     """This pod's entry in the state, and the entries of the schedule's other pods. Other runs have no entry."""
 
-    def __init__(self, store: StateStore, copies: ProjectCopies) -> None:
-        self._store, self._copies = store, copies
-        self._pod, self._owner = copies.copy.pod, copies.copy.key
+    def __init__(self, store: StateStore, copy: ProjectCopy) -> None:
+        self._store, self._pod, self._owner = store, copy.pod, copy.key
 
     @property
     def has_peers(self) -> bool:
@@ -41,16 +38,6 @@ class Replicas:
     def _pods(self) -> list[str]:
         return [pod for pod, one in self._store.state.replicas.items() if one.owner == self._owner]
 
-    def record_list(self, state: State, discovery: Discovery, now: float) -> bool:
-        """Store this pod's list, and return False if a pod of another revision has another. ``now`` is a Unix time."""
-        own = state.replicas.get(self._pod)
-        state.replicas = {pod: one for pod, one in state.replicas.items() if one.until > now}
-        if self._pod and discovery.status != FAILED:
-            own = Replica(self._owner, self._copies.identify_revision(discovery), self._copies.entries(discovery), now)
-        if own and not self._copies.is_read_only:
-            state.replicas[self._pod] = own._replace(until=now + self._lifetime(state))
-        return self._pod not in _find_rivals(state)
-
     def leave(self) -> None:
         """Remove the entry of a pod that is stopping, so that the next revision need not wait for it to expire."""
 
@@ -63,7 +50,7 @@ class Replicas:
     def find_disagreement(self) -> Superseded | None:
         """Return what no run may do while two revisions run. A node that no earlier list had may join."""
         state = self._store.state
-        rivals = _find_rivals(state)
+        rivals = find_rivals(state)
         if not rivals:
             return None
         lists = [one.entries for one in rivals.values()]
@@ -87,7 +74,7 @@ class Replicas:
             for key in keys:
                 report = reports.pop(key, None)
                 if not report or self._pod in report.pods:
-                    report = Report((), now + _longest_gap(state))
+                    report = Report((), now + longest_gap(state))
                 are_first.append(not report.pods)
                 reports[key] = report._replace(pods=(*report.pods, self._pod))
             state.reports = dict(list(reports.items())[-_MAX_REPORTS:])
@@ -96,19 +83,4 @@ class Replicas:
         return are_first
 
     def _lifetime(self, state: State) -> float:
-        return self._store.write_delay + _longest_gap(state)
-
-
-def _find_rivals(state: State) -> dict[str, Replica]:
-    """Return the pods whose list differs from the list of another revision of their schedule."""
-    return {
-        pod: one
-        for pod, one in state.replicas.items()
-        for other in state.replicas.values()
-        if one.owner == other.owner and one.revision != other.revision and one.entries != other.entries
-    }
-
-
-def _longest_gap(state: State) -> float:
-    """Return the seconds within which each pod has its next round."""
-    return max(state.schedule_gaps or (), default=_SLOW_ROUND) + _SLOW_ROUND
+        return self._store.write_delay + longest_gap(state)

@@ -73,7 +73,8 @@ class RunLog:
         """Return the names and IDs of all present and former members that the state or the log shows."""
         state = self._store.state
         logged = (str(one[key]) for one in self._read_changes() for key in ("node", "id", "listed_as") if one.get(key))
-        stored = (state.left, state.members, state.roster or (), state.processes, state.known, state.known.values())
+        known = state.known_nodes
+        stored = (state.left, state.members, state.roster or (), known.records, known.source_names.values())
         return frozenset(logged).union(*stored)
 
     def read_departures(self, seconds: float) -> dict[str, bool]:

@@ -6,11 +6,12 @@
 import os
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 
 from ..._io.text import truncate
-from ..._io.version import COLLECTION_VERSION
 from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
+from ..rules.runs import with_scheduled_run
 from ..storage.clock import format_utc
 from ..storage.records import ScheduleFailure
 from ..storage.schema import State
@@ -18,7 +19,6 @@ from ..storage.store import StateStore
 
 INTERVAL_VARIABLE = "SELFHEAL_CLUSTER_INTERVAL"
 """The role ``schedule`` sets this to the seconds between two runs. Without it, the interval is measured."""
-_KEPT_GAPS = 3
 _MISSED_RUNS = 4
 _SHORTEST_SILENCE = 900.0
 _DAY = 86400.0
@@ -26,13 +26,9 @@ _DAYS_UNTIL_FORGOTTEN = 30
 _MAX_CAUSE_LENGTH = 600
 
 
-def record_scheduled_run(state: State, now: float, is_first_round: bool = False) -> None:
-    interval, gaps = os.environ.get(INTERVAL_VARIABLE, ""), state.schedule_gaps or []
-    if interval.isdecimal():
-        gaps = [float(interval)]
-    elif state.scheduled is not None and (is_first_round or (gaps and now - state.scheduled > max(gaps))):
-        gaps = [*gaps, max(0.0, now - state.scheduled)][-_KEPT_GAPS:]
-    state.scheduled, state.schedule_gaps, state.schedule_version = now, gaps, COLLECTION_VERSION
+def read_installed_interval() -> float | None:
+    interval = os.environ.get(INTERVAL_VARIABLE, "")
+    return float(interval) if interval.isdecimal() else None
 
 
 def has_schedule(state: State, now: float) -> bool:
@@ -70,12 +66,12 @@ class ScheduleHealth:
             return
         now, cause = self._store.clock(), truncate(" ".join(self.mask_secrets(cause).split()), _MAX_CAUSE_LENGTH)
 
-        def store_failure(state: State) -> None:
+        def with_outcome(state: State) -> State:
             since = state.schedule_failure.since if state.schedule_failure else now.seconds
-            state.schedule_failure = ScheduleFailure(since, cause) if cause else None
-            record_scheduled_run(state, now.seconds)
+            state = replace(state, schedule_failure=ScheduleFailure(since, cause) if cause else None)
+            return with_scheduled_run(state, now.seconds, read_installed_interval())
 
-        self._store.update(store_failure, now)
+        self._store.replace_state(with_outcome, now)
 
     def describe_trouble(self) -> Iterator[Finding]:
         """Yield what keeps the schedule from healing the cluster, unless this is one of its own runs."""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stores the other names of the nodes, so that ``policy.protect`` finds a member after its host has left the source."""
+"""Looks in the other topologies for a name in ``policy.protect`` that this topology does not know."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -11,24 +11,21 @@ from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._planner.protection import find_unplaced, matches_any, update_aliases
 from ..storage.backend import StateBackend, StateError
-from ..storage.schema import State, decode_state
+from ..storage.schema import decode_state
 from ..storage.store import StateStore
 
 
-def record_aliases(store: StateStore, patterns: Sequence[str], discovery: Discovery, observation: Observation) -> None:
-    """Store the aliases. If a pattern matches none and could keep a member, look for it in the other topologies."""
-
-    def update(state: State) -> dict[str, frozenset[str]]:
-        return {**found, **update_aliases(state.aliases, discovery, observation, patterns, state.known)}
-
-    found: dict[str, frozenset[str]] = {}
-    backend, aliases = store.backend, update(store.state)
+def find_aliases_elsewhere(
+    store: StateStore, patterns: Sequence[str], discovery: Discovery, observation: Observation
+) -> dict[str, frozenset[str]]:
+    """Return the hosts that other topologies know for each pattern that matches no alias, and could keep a member."""
+    backend, state = store.backend, store.state
+    if not (backend and patterns and observation.responding_or_linked_nodes - discovery.names):
+        return {}
+    aliases = update_aliases(state.aliases, discovery, observation, patterns, state.known_nodes.source_names)
     unplaced = find_unplaced(patterns, aliases, discovery)
-    if backend and unplaced and observation.responding_or_linked_nodes - discovery.names:
-        hosts = backend.run_once(lambda: _read_hosts_of_others(store, backend, unplaced, observation))
-        found = {alias: frozenset(host for one, host in hosts if one == alias) for alias, _host in hosts}
-    if found or aliases != store.state.aliases:
-        store.update(lambda state: setattr(state, "aliases", update(state)))
+    hosts = backend.run_once(lambda: _read_hosts_of_others(store, backend, unplaced, observation)) if unplaced else []
+    return {alias: frozenset(host for one, host in hosts if one == alias) for alias, _host in hosts}
 
 
 def _read_hosts_of_others(

@@ -9,13 +9,11 @@ Each forced leave restarts or doubles an application's processes, and the applic
 from collections.abc import Iterable, Set
 
 from ..._model.observation import Observation
-from ..._model.policy import PRUNE_WINDOW, SECONDS_PER_DAY
+from ..rules.forgetting import is_back
+from ..rules.nodes import with_records
 from ..storage.records import Eviction
 from ..storage.schema import State
 from ..storage.store import StateStore
-
-_RETENTION = 7 * SECONDS_PER_DAY
-"""Seconds for which a node that stays out is recognised if it returns."""
 
 
 class Evictions:
@@ -41,41 +39,18 @@ class Evictions:
             for name in names & before.responding_or_linked_nodes
         }
         self._approved -= names
+
+        def with_evictions(state: State) -> State:
+            known = state.known_nodes
+            return with_records(state, {name: known.get(name)._replace(eviction=one) for name, one in evicted.items()})
+
         if evicted:
-            self._store.update(lambda state: state.evictions.update(evicted))
+            self._store.replace_state(with_evictions)
 
     def find_returned(self, observation: Observation) -> frozenset[str]:
         """Return the running members that have been disconnected before, and must now be left alone."""
         return frozenset(
             name
-            for name, one in self._store.state.evictions.items()
-            if _still_runs(name, one, observation)
-            and name not in self._approved
-            and (one.was_fenced or not self._fences)
+            for name, one in self._store.state.known_nodes.evictions.items()
+            if is_back(name, one, observation) and name not in self._approved and (one.was_fenced or not self._fences)
         )
-
-    def forget(self, wanted: Set[str], observation: Observation) -> None:
-        """Forget the nodes that should be members again, and those that have stayed out."""
-        now = self._store.clock().wall
-
-        def keep(state: State) -> dict[str, Eviction]:
-            # Without an incarnation, only a quick return shows that the node has not restarted.
-            return {
-                name: one
-                for name, one in state.evictions.items()
-                if name not in wanted
-                and (
-                    _still_runs(name, one, observation)
-                    or now - one.at < (_RETENTION if one.incarnation else PRUNE_WINDOW)
-                )
-            }
-
-        if observation.views and keep(self._store.state) != self._store.state.evictions:
-            self._store.update(lambda state: setattr(state, "evictions", keep(state)))
-
-
-def _still_runs(name: str, eviction: Eviction, observation: Observation) -> bool:
-    """Return True if the node is a running member, and is not known to have restarted."""
-    incarnation = observation.incarnations.get(name)
-    has_restarted = incarnation and eviction.incarnation and incarnation != eviction.incarnation
-    return name in observation.responding_or_linked_nodes and not has_restarted

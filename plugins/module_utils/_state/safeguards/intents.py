@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stores the membership change in progress, and the members' IDs and names, for clusters such as etcd."""
+"""Stores the membership change in progress, and the members that it has added, for clusters such as etcd."""
 
 from collections.abc import Callable, Mapping, Set
 
@@ -33,7 +33,7 @@ class MembershipChangeState:
     @property
     def source_names_by_member_id(self) -> Mapping[str, str]:
         """A mapping from each member's ID to its current or last known name in the discovery source."""
-        return self._store.state.known
+        return self._store.state.known_nodes.source_names
 
     @property
     def has_pending_change(self) -> bool:
@@ -45,30 +45,9 @@ class MembershipChangeState:
         intent = self._store.state.intent
         return intent.asked_id or intent.asked if intent else None
 
-    def record_member_names(self, table: MemberTable, desired: Set[str]) -> None:
-        """Store each member's name in the discovery source, for use after the source stops listing the member.
-
-        This name may differ from the member's name in the cluster. A stored name is discarded once the source uses it
-        for another server. A member that was added again under a new ID does not inherit the time of its absence.
-        """
+    def note_member_ids(self, table: MemberTable) -> None:
+        """Keep the ID of each member, for the next pending change."""
         self._ids = {entry.name: entry.id for entry in table.entries}
-        before = self.source_names_by_member_id
-        known = {
-            entry.id: before[entry.id]
-            for entry in table.entries
-            if entry.id in before and (entry.may_be or before[entry.id] not in desired)
-        }
-        known.update((member_id, name) for name, member_id in self._ids.items() if name in desired)
-        gone = before.keys() - self._ids.values()
-        added_again = {before[member_id] for member_id in gone}.intersection(self._ids).difference(desired)
-
-        def store_names(state: State) -> None:
-            state.known = known
-            for name in added_again:
-                state.polls.missing.pop(name, None)
-
-        if known != before:
-            self._store.update(store_names)
 
     def record_added_members(
         self, table: MemberTable, is_added: Callable[[MemberEntry], bool], clear_pending_change: bool

@@ -11,7 +11,7 @@ from ..._io.awx_job import NAME_PREFIX
 from ..._io.process import is_process_running
 from ..._model.member_table import RUNS, MemberTable
 from ..._model.names import abbreviate_names
-from ..._model.nodes import Node
+from ..._model.nodes import Node, pod_of_node
 from ..storage.backend import StateError
 from ..storage.clock import format_utc
 from ..storage.clock import now as local_time
@@ -102,7 +102,7 @@ class MaintenanceRecords:
             state.maintenance = {**kept, **{record.name: record for record in new}}
             state.maintained |= names.intersection(state.roster or ()).difference(state.maintenance)
             for record in (*old, *new):
-                state.polls.missing.pop(state.known.get(record.id, record.name), None)
+                state.polls.missing.pop(state.known_nodes.source_names.get(record.id, record.name), None)
 
         self._store.retry_backend()
         has_backend = self._store.backend is not None
@@ -150,11 +150,6 @@ def _has_process_ended(holder: str) -> bool:
     return os.access(f"/proc/{pid}/stat", os.R_OK) and process_identity(int(pid)) != holder
 
 
-def pod_of_node(node: Node | None) -> str:
-    name = node and node.attributes.get("pod_name")
-    return f"{node.attributes.get('namespace')}/{name}" if node and name else ""
-
-
 def _find_successor(record: MaintenanceRecord, nodes: Sequence[Node], is_sharded: bool) -> str | None:
     """Return the listed node that has taken the place of a member that is gone.
 
@@ -169,11 +164,6 @@ def _find_successor(record: MaintenanceRecord, nodes: Sequence[Node], is_sharded
         new if record.pod or is_sharded else [],
     )
     return next((min(names) for names in candidates if names), None)
-
-
-def source_names_in_maintenance(state: State, now: float) -> frozenset[str]:
-    """Return the discovery source's names for the members that are in maintenance at the given Unix time."""
-    return frozenset(state.known.get(one.id, name) for name, one in state.maintenance.items() if one.until > now)
 
 
 def process_identity(pid: int) -> str:

@@ -94,9 +94,9 @@ def _merge_states(old: State, state: State) -> None:
     if state.ran is None:
         vars(state).update(vars(old))
     else:
-        polls, unlisted, known = state.polls, state.unlisted, state.known
+        polls, unlisted, known = state.polls, state.unlisted, state.known_nodes
         state.merge_unsaved_state(old)
-        state.polls, state.unlisted, state.known = polls, unlisted, {**old.known, **known}
+        state.polls, state.unlisted, state.known_nodes = polls, unlisted, old.known_nodes.merge(known)
         state.cluster = old.cluster or state.cluster  # the newer state may have accepted an empty cluster
         state.changed = max((at for at in (old.changed, state.changed) if at is not None), default=None)
     state.pause, state.maintenance = max(pauses, default=None), maintenance

@@ -9,7 +9,7 @@ needs no new version: a file without the key gives the field's default.
 
 import json
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from typing import Any, NamedTuple
 
 from ..._model.harm import Baseline, Hold
@@ -22,17 +22,16 @@ from ..._planner.node_lists import NodeList
 from . import formats
 from .clock import ClockReading
 from .codecs import FLAG, TEXT, TEXT_SET, TIME, Codec, Document, check_number, list_of, map_of, optional
+from .known_nodes import KNOWN_NODES, KnownNodes
 from .records import (
     AbsenceCount,
     Backlog,
     Definition,
-    Eviction,
     HookAttempts,
     KnownCluster,
     LastVerdict,
     ListOwner,
     MaintenanceRecord,
-    MemberProcess,
     Pause,
     PausedCluster,
     PendingChange,
@@ -141,22 +140,11 @@ class State:
     """Maps the nodes that have a timer in ``troubles`` to the UIDs of the pods for which those were started."""
     maintained: frozenset[str] = _stored(TEXT_SET, frozenset)
     """The members whose maintenance has ended since a run last compared the cluster with the roster."""
-    known: dict[str, str] = _stored(map_of(TEXT), dict, merge=_keep_both)
-    """Maps member IDs to their names in the source."""
-    never_listed: frozenset[str] = _stored(TEXT_SET, frozenset, merge=frozenset.union)
-    """The IDs or names of the members that a schedule has seen running, and that no recent list had."""
-    once_listed: frozenset[str] = _stored(TEXT_SET, frozenset, merge=frozenset.union)
-    """The nodes that the source has listed and now omits, until a run finds that they are no members."""
+    known_nodes: KnownNodes = _stored(KNOWN_NODES, KnownNodes, key=_SEVERAL_KEYS, merge=KnownNodes.merge)
     aliases: dict[str, frozenset[str]] = _stored(map_of(TEXT_SET), dict, merge=_keep_both)
     """Maps inventory hosts, and the names that ``policy.protect`` has matched, to the names or hosts of their nodes."""
-    ran_on: dict[str, str] = _stored(map_of(TEXT), dict, merge=_keep_both)
-    """Maps member IDs to the listed nodes on which the members ran."""
-    processes: dict[str, MemberProcess] = _stored(map_of(formats.PROCESS), dict)
-    """The members of a mesh that the source has listed, until they stop or are removed."""
-    addresses: dict[str, MemberProcess] = _stored(map_of(formats.PROCESS), dict)
-    """Where the source last listed the members of a table that has only their names. The incarnations are empty."""
     list_owners: dict[str, ListOwner] = _stored(map_of(formats.LIST_OWNER), dict)
-    """The copies of the project that have listed those members."""
+    """The copies of the project that have listed the members of a mesh."""
     lag_began: float | None = _optional(TIME)
     """Since when only unlisted members of a mesh respond."""
     cluster: KnownCluster | None = _optional(formats.KNOWN_CLUSTER, merge=_prefer_stored)
@@ -171,8 +159,6 @@ class State:
     """When each node was last pruned."""
     left: dict[str, float] = _stored(formats.DEPARTURES, dict, merge=_keep_both)
     """When each node left the cluster, if no discovery has listed it since."""
-    evictions: dict[str, Eviction] = _stored(map_of(formats.EVICTION), dict, merge=_keep_both)
-    """The running nodes that runs have disconnected from a mesh."""
     changed: float | None = _optional(TIME)
     """When a run last changed the cluster."""
     intent: PendingChange | None = _optional(formats.PENDING_CHANGE, merge=_prefer_own)
@@ -230,6 +216,17 @@ class State:
         """
         self.polls = PollHistory(sampled_until=self.polls.sampled_until, proof=self.polls.proof)
         self.unlisted = {}
+
+    def without_timers(self) -> State:
+        """Return a copy after :meth:`reset_polls`."""
+        state = replace(self)
+        state.reset_polls()
+        return state
+
+    def names_in_maintenance(self, now: float) -> frozenset[str]:
+        """Return the source's names for the members that are in maintenance at the given Unix time."""
+        names = self.known_nodes.source_names
+        return frozenset(names.get(one.id, name) for name, one in self.maintenance.items() if one.until > now)
 
     def merge_unsaved_state(self, own: State) -> None:
         """Add the state that this run failed to save earlier (``own``), and restart all absence timers."""

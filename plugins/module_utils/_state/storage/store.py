@@ -125,6 +125,12 @@ class StateStore:
         change(self.state)
         self._has_unwritten = True
 
+    def replace_state(
+        self, compute: Callable[[State], State], now: ClockReading | None = None, synced: bool = False
+    ) -> None:
+        """Like :meth:`update`, but with a function that returns the next state."""
+        self.update(lambda state: vars(state).update(vars(compute(state))), now, synced)
+
     def update_or_fail(self, change: Change) -> None:
         """Apply a change to the stored state, outside a round, or raise ``StateError``."""
         if not self._configured:

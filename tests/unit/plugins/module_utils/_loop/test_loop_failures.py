@@ -124,7 +124,7 @@ def test_member_is_removed_in_the_first_run_after_another_topology_has_released_
     scene = Scene(tmp_path, Mesh(FOUR), confirmations=1)
     other = Scene(tmp_path, scene.driver, {"topology": "other"}, confirmations=1)
     other.converge(FOUR)
-    scene.after(15, other.open_state().absence.record_discovery, listing(THREE))
+    scene.after(15, other.open_state().recorder.record_discovery, listing(THREE))
     assert (pruned(run_loop(scene, THREE)), scene.polls) == ([D], [0, 10, 20, 20])
 
 

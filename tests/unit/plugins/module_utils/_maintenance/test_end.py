@@ -17,6 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import ServerProcess
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.replaceable import ReplaceableMemberRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import find_successors
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.maintenance import process_identity
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -148,7 +149,7 @@ def test_node_with_a_new_id_must_take_over_the_work_of_the_member_that_it_replac
     assert "it has no shard" in scene.end(A)["msg"]
     scene.driver.entries[A]["role"] = "replica"
     assert scene.end(A)["operations"] == ["clear"]
-    assert scene.runs.open_state().successors.find_listed_nodes([Node(A)])[f"id-{A}"] == A
+    assert find_successors(scene.runs.open_state().store.state, [Node(A)])[f"id-{A}"] == A
 
 
 def test_record_follows_a_member_that_was_added_again_under_a_new_id(scene):

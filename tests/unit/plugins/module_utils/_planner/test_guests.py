@@ -12,7 +12,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Eviction, MemberProcess
 
 from tests.harness.planner import plan
 from tests.harness.simulation.cluster import Cluster
@@ -122,18 +121,6 @@ def test_run_that_reaches_no_listed_node_forgets_no_member(tmp_path):
     runs.inspect(generated(FOUR))
     runs.inspect(generated([]))
     assert pruned(runs.converge(generated(THREE))) == [name(4)]
-
-
-@pytest.mark.parametrize("field", ["processes", "evictions"])
-@pytest.mark.parametrize(
-    ("stored", "running", "is_known"), [("7", "7", True), ("7", "8", False), ("", "8", True), ("7", None, True)]
-)
-def test_state_of_an_older_release_knows_the_processes_that_it_has_stored(tmp_path, field, stored, running, is_known):
-    state = Runs(tmp_path, Cluster(FOUR)).open_state()
-    record = MemberProcess(stored, None, None) if field == "processes" else Eviction(stored, 0.0, False)
-    setattr(state.store.state, field, {name(4): record})
-    observation = replace(mesh((1, 2, 3, 4)), incarnations={name(4): running} if running else {})
-    assert (name(4) in state.never_listed.find_once_listed(observation)) is is_known
 
 
 def test_member_that_awaits_its_removal_is_no_guest_after_an_edit_of_the_scope(tmp_path):

@@ -25,7 +25,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import ProjectCopy
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState

@@ -7,6 +7,7 @@ import asyncio
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.poll import ClusterReader
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MemberProcess
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -18,7 +19,8 @@ from .._planner.plans import name, names
 def test_maintenance_knows_where_the_source_last_listed_a_member(tmp_path):
     runs = Runs(tmp_path, Cluster(names(1, 2, 3)))
     state, driver = runs.open_state(), SimulatedDriver(runs.cluster)
-    state.store.update(lambda stored: stored.processes.update({name(3): MemberProcess("1", "192.0.2.3", None)}))
+    known = KnownNodes({name(3): KnownNode(process=MemberProcess("1", "192.0.2.3", None))})
+    state.store.update(lambda stored: setattr(stored, "known_nodes", known))
 
     async def discover():
         return Discovery.complete([Node(one) for one in names(1, 2)])

@@ -20,12 +20,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Pending, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import Superseded
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import ProjectCopy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.replicas import Replicas
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord, Replica
 
 from tests.harness.simulation.runs import pruned, refusals
 
@@ -258,13 +256,14 @@ def test_node_that_comes_back_is_disconnected_again_only_after_a_real_run_has_se
     assert pruned(scene.converge(THREE)) == [D]
 
 
-def test_list_that_another_pod_disputes_does_not_allow_a_second_disconnect(tmp_path, monkeypatch):
+def test_list_that_another_pod_disputes_does_not_allow_a_second_disconnect(tmp_path):
     scene = Scene(tmp_path, Mesh(FOUR))
     scene.converge(THREE)
     scene.cluster.complete(FOUR)
-    with monkeypatch.context() as patched:
-        patched.setattr(Replicas, "find_disagreement", lambda _replicas: Superseded(frozenset({D}), ""))
-        scene.converge(FOUR)
+    pods = {pod: Replica("schedule", pod, frozenset(listed), 1e10) for pod, listed in (("1", THREE), ("2", FOUR))}
+    scene.open_state().store.update(lambda state: state.replicas.update(pods))
+    scene.converge(FOUR)
+    scene.open_state().store.update(lambda state: state.replicas.clear())
     assert refusals(scene.converge(THREE)) == {D: "reconnects"}
 
 

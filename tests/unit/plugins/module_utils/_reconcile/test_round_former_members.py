@@ -8,7 +8,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import ProjectCopy
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 
@@ -99,7 +99,7 @@ def test_nodes_that_store_their_membership_are_never_linked_for_a_handover(tmp_p
     scene = Scene(tmp_path, Database([A], [B], GREEN), handover_for=60)
     scene.converge(BLUE)
     assert (findings(scene.converge(GREEN)), scene.cluster.island(C)) == ([], set(GREEN))
-    assert not scene.open_state().store.state.processes
+    assert not scene.open_state().store.state.known_nodes.processes
 
 
 def test_nodes_of_another_copy_with_an_unrelated_list_are_not_linked(tmp_path):

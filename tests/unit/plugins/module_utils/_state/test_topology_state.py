@@ -100,7 +100,7 @@ def test_new_node_does_not_inherit_the_absence_time_of_a_pruned_node_with_its_na
         runs.clock.advance(200)
         result = runs.converge(names(1, 2, 3, 4))
     assert pruned(result) == [name(5)]
-    runs.open_state().store.update(lambda state: state.evictions.clear())  # this driver cannot see that a node is new
+    runs.forget_evictions()  # this driver cannot see that a node is new
     runs.cluster.complete(FIVE)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
 

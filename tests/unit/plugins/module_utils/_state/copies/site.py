@@ -7,7 +7,8 @@ from pathlib import Path
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.git import read_revision
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.revision import Revision
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import ProjectCopy, identify_copy
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import identify_copy
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState

@@ -9,14 +9,16 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.revision import Commit, Revision
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import ProjectCopy
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.stored_facts import read_absence_evidence
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.lists import is_superseded
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs
 
-from ..._planner.plans import listing, name, names, table
+from ..._planner.plans import EXCLUSIVE, listing, name, names, table
 
 THREE, FOUR = names(1, 2, 3), names(1, 2, 3, 4)
 LAPTOP, COLLEAGUE = ProjectCopy("laptop", "laptop"), ProjectCopy("colleague", "colleague")
@@ -69,7 +71,7 @@ def mesh(nodes):
 
 def record(state, *discoveries):
     for discovery in discoveries:
-        state.absence.record_discovery(discovery)
+        state.recorder.record_discovery(discovery)
     return [one.names for one in state.store.state.node_lists]
 
 
@@ -172,7 +174,7 @@ def test_stored_member_puts_a_live_list_behind_although_it_is_down(open_copy):
 
 def test_absence_counts_only_in_a_list_that_is_not_behind(open_copy):
     def is_counted(state, discovery):
-        return state.copies.record_list(state.store.state, discovery, 0.0)
+        return not is_superseded(state.store.state, state.copies.describe_list(discovery))
 
     record(open_copy(SCHEDULE), listed(THREE))
     record(open_copy(LAPTOP), listed(FOUR))
@@ -236,9 +238,9 @@ def test_stored_members_show_that_a_list_has_had_an_effect_if_no_member_answers(
     record(state, listed(FOUR), listed(THREE))
     state.copies.record_effect(listed(THREE), mesh(FOUR), False)
     schedule = open_copy(SCHEDULE)
-    for members, is_superseded in ((FOUR, False), (THREE, True)):
+    for members, is_outdated in ((FOUR, False), (THREE, True)):
         schedule.store.state.members = sorted(members)
-        assert bool(schedule.copies.find_superseded(listed(FOUR), NO_ANSWER)) == is_superseded
+        assert bool(schedule.copies.find_superseded(listed(FOUR), NO_ANSWER)) == is_outdated
 
 
 def test_commit_is_stored_only_with_a_written_list_that_is_not_behind(open_copy):
@@ -292,8 +294,9 @@ def test_revision_of_a_generated_list_follows_the_replica_set_and_the_files(open
 
 
 def keeps(state, discovery, observation):
-    state.never_listed.record(discovery, observation)
-    return state.never_listed.find(discovery, observation), state.store.state.never_listed
+    state.recorder.record_observation(discovery, observation, EXCLUSIVE)
+    stored = {key for key, one in state.store.state.known_nodes.records.items() if one.is_unknown_to_schedule}
+    return read_absence_evidence(state, discovery, observation).never_listed, stored
 
 
 def test_unlisted_member_that_the_schedule_has_seen_is_stored_until_the_schedule_misses_it(open_copy):

@@ -229,7 +229,7 @@ def test_new_address_or_new_names_supersede_a_list(tmp_path, newer):
     for copy, listed in ((SCHEDULE, older), ("laptop", Discovery.complete(newer))):
         state = runs(copy).open_state()
         state.copies.is_read_only = False
-        state.absence.record_discovery(listed)
+        state.recorder.record_discovery(listed)
     assert "kv3" in runs(SCHEDULE).open_state().copies.find_superseded(older).dropped
 
 
@@ -346,7 +346,7 @@ def test_schedule_keeps_a_member_that_no_list_had(tmp_path, preview):
         result = runs(SCHEDULE).converge(OLD)
         assert (refusals(result), result["verdict"]) == ({name(4): "never_listed"}, "not_whole")
     assert runs(SCHEDULE).converge(grown)["verdict"] == "whole"
-    assert runs.open_state().store.state.never_listed == frozenset()
+    assert not any(one.is_unknown_to_schedule for one in runs.open_state().store.state.known_nodes.records.values())
     assert pruned(runs(SCHEDULE).converge(OLD)) == [name(4)], "an earlier list had it"
 
 
@@ -355,7 +355,7 @@ def test_warning_names_the_node_that_the_schedule_may_remove_because_an_earlier_
     runs(SCHEDULE).converge(grown)
     for copy in (SCHEDULE, "laptop"):
         runs(copy).converge(OLD)
-    runs.open_state().store.update(lambda state: state.evictions.clear())  # this driver cannot see that a node is new
+    runs.forget_evictions()  # this driver cannot see that a node is new
     joins_by_itself(runs, 4)
     assert f"it may remove {name(4)}." in advice_on_schedule(runs("laptop").inspect(grown))
     assert pruned(runs(SCHEDULE).converge(OLD)) == [name(4)]

@@ -8,7 +8,7 @@ import shutil
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.git import read_revision
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import ProjectCopy
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import _open_state_for_trial
 
@@ -76,7 +76,7 @@ def test_later_commit_does_not_undo_a_change_that_was_never_pushed(site, depth, 
 
 def test_trial_does_not_take_a_node_of_the_schedules_last_list_for_a_guest(site):
     trial = _open_state_for_trial(site.topology, StateFiles(str(site.folder), site.clock), ProjectCopy(), False)
-    assert trial.store.state.once_listed == THREE
+    assert {name for name, one in trial.store.state.known_nodes.records.items() if one.was_listed} == THREE
 
 
 def test_uncommitted_return_to_an_earlier_list_is_not_undone_by_the_commit_in_between(site):

@@ -7,7 +7,6 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.evictions import Evictions
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.store import StateStore
 
@@ -15,7 +14,6 @@ from tests.harness.simulation.runs import Clock
 
 from ..._planner.plans import mesh, name, names
 
-WEEK = 7 * 86400
 OUT = mesh((1, 2))
 
 
@@ -62,32 +60,7 @@ def test_approval_allows_one_leave_of_the_named_node(store):
     assert evictions.find_returned(back()) == names(3)
 
 
-@pytest.mark.parametrize(
-    ("incarnation", "seconds", "observation", "stays"),
-    [
-        ("first", WEEK - 1, OUT, True),
-        ("first", WEEK, OUT, False),
-        ("", 299, OUT, True),
-        ("", 300, OUT, False),
-        ("first", WEEK, back(), True),
-        ("first", WEEK, Observation({}), True),
-    ],
-)
-def test_unwanted_node_is_forgotten_only_when_it_has_stayed_out(store, incarnation, seconds, observation, stays):
-    evictions = evict(store, incarnation)
-    store.clock.advance(seconds)
-    evictions.forget(names(1, 2), observation)
-    assert bool(evictions.find_returned(back())) == stays
-
-
-def test_node_that_is_wanted_again_is_forgotten(store):
-    evictions = evict(store)
-    evictions.forget(names(3), back())
-    assert not evictions.find_returned(back())
-
-
-def test_state_is_not_written_for_a_node_that_was_down_or_if_nothing_is_forgotten(store):
+def test_state_is_not_written_for_a_node_that_was_down(store):
     evictions, store.update = evict(store), Mock()
     evictions.record(names(4), OUT)
-    evictions.forget(names(1, 2), OUT)
     store.update.assert_not_called()

@@ -139,7 +139,7 @@ def test_pause_is_read_even_after_a_partial_or_failed_discovery(runs: Runs) -> N
     state = runs.open_state()
     runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     for discovery in (Discovery.partial([Node(name(1))], ["half"]), Discovery.failed(["SERVFAIL"])):
-        state.absence.record_discovery(discovery)
+        state.recorder.record_discovery(discovery)
         assert state.pause.pause_message()
 
 

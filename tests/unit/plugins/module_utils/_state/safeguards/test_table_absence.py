@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.stored_facts import read_absence_evidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from tests.harness.planner import plan
@@ -40,11 +41,10 @@ class TableRuns(Runs):
         table = MemberTable("etcd", (*RUNNING, third), "node1")
         views = {name: View(name, names - {name}, down=names - running) for name in running}
         seen = Observation(views, member_table=table)
-        state.absence.record_discovery(discovery)
-        state.table.record_member_names(table, discovery.names)
-        state.absence.record_members(seen)
+        state.recorder.record_discovery(discovery)
         rules = VotingRules(reversible=False)
-        todo = plan(discovery, seen, self.topology.policy, rules, absence=state.absence.absence_evidence({}))
+        state.recorder.record_observation(discovery, seen, rules)
+        todo = plan(discovery, seen, self.topology.policy, rules, absence=read_absence_evidence(state, discovery, seen))
         return [action.reason for action in todo.actions if action.node == third.name]
 
 

@@ -28,7 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_s
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, RunsWithMemory, pruned, refusals
 
-from ..._planner.plans import discovered, mesh, name, names
+from ..._planner.plans import EXCLUSIVE, discovered, mesh, name, names
 
 FIVE = names(1, 2, 3, 4, 5)
 TEN_MINUTES = {"absent_for": 600}
@@ -229,7 +229,7 @@ def test_failed_state_write_keeps_the_stored_pause_recent_prunes_and_pending_cha
     state = runs.open_state()
     with monkeypatch.context() as patched:
         patched.setattr(module, function, refusing(getattr(module, function), number, path))
-        state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
+        state.recorder.record_discovery(discovered(1, 2, 3, 4, 5))
         assert os.strerror(number) in state.problems[0]
     later = runs.open_state()
     assert later.pause.pause_message()
@@ -300,11 +300,11 @@ def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, mo
         state.table.store_pending_change("connect", name(6), name(1))
         runs.clock.advance(60)
         state.store.retry_backend()
-        state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
+        state.recorder.record_discovery(discovered(1, 2, 3, 4, 5))
         assert state.prune_budget.recently_pruned_nodes() == names(4)
     runs.open_state().prune_budget.reserve_prunes(names(3))
     state.store.retry_backend()
-    state.absence.record_discovery(discovered(1, 2, 3))
+    state.recorder.record_discovery(discovered(1, 2, 3))
     assert state.prune_budget.recently_pruned_nodes() == names(3, 4)
     assert runs.open_state().prune_budget.recently_pruned_nodes() == names(3, 4)
     assert runs.open_state().table.pending_change(lambda _asked: False)
@@ -315,10 +315,10 @@ def test_absence_timers_still_work_within_one_run_if_the_state_file_is_read_only
     state = runs.open_state()
     for _poll in range(4):
         state.store.retry_backend()
-        state.absence.record_discovery(discovered(1, 2, 3, 4))
-        state.absence.record_members(mesh((1, 2, 3, 4, 5)))
+        state.recorder.record_discovery(discovered(1, 2, 3, 4))
+        state.recorder.record_observation(discovered(1, 2, 3, 4), mesh((1, 2, 3, 4, 5)), EXCLUSIVE)
         runs.clock.advance(200)
-    assert state.absence.absence_evidence({}).seconds_absent(name(5)) == 600
+    assert state.recorder.measure_absences(runs.clock().seconds).seconds_absent(name(5)) == 600
 
 
 def test_run_warns_and_continues_without_file_locks(runs: Runs, monkeypatch) -> None:

@@ -25,6 +25,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence 
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.node_lists import NodeList
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
     AbsenceCount,
     Backlog,
@@ -116,20 +117,24 @@ EVERY_FIELD = State(
         )
     ],
     members=["a", "b"],
-    known={"1": "a"},
-    ran_on={"1": "a"},
-    addresses={"a": MemberProcess("", "10.0.0.1", 25672)},
-    processes={"a": MemberProcess("7", "10.0.0.1", 4371, 1e9)},
+    known_nodes=KnownNodes(
+        {
+            "1": KnownNode("a", "pod"),
+            "a": KnownNode(
+                address=MemberProcess("", "10.0.0.1", 25672), process=MemberProcess("7", "10.0.0.1", 4371, 1e9)
+            ),
+            "e": KnownNode(eviction=Eviction("7", 1e9, True)),
+            "n": KnownNode(is_unknown_to_schedule=True),
+            "o": KnownNode(was_listed=True),
+        }
+    ),
     cluster=KnownCluster("id", {"1": "a"}),
     fork_peer="b",
     data_revision=DataRevision("c1", 51, True),
     verdict=LastVerdict("whole", 99.0),
     pruned={"e": 10.0},
     left={"e": 11.0},
-    never_listed=frozenset("n"),
-    once_listed=frozenset("o"),
     aliases={"web1": frozenset("a")},
-    evictions={"e": Eviction("7", 1e9, True)},
     list_owners={"k": ListOwner("a laptop", "id", "origin", frozenset("f"), frozenset("fg"))},
     lag_began=12.0,
     never_read=True,

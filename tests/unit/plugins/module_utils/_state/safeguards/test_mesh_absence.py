@@ -8,7 +8,9 @@ from dataclasses import replace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import ProjectCopy
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.stored_facts import read_absence_evidence
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
@@ -18,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_s
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs
 
+RULES = AutoConnectMeshRules(reversible=True)
 ALL = A, B, C = "app@a", "app@b", "app@c"
 DNS = {"strategy": "dns", "config": {"query": "app.example", "node_basename": "app"}}
 ENDPOINTS = {"strategy": "kubernetes", "config": {"selector": "app=a", "node_basename": "app", "lookup": "endpoints"}}
@@ -52,15 +55,19 @@ class Polls(Runs):
         """Run once after each gap. Return the seconds for which each member then counts as absent."""
         for gap in gaps:
             self.clock.advance(gap)
-            tracker = self.open_state(**options).absence
-            tracker.record_discovery(discovery, attempt)
-            tracker.record_members(self.observe())
-        return tracker.absence_evidence({}).missing
+            state = self.open_state(**options)
+            state.recorder.record_discovery(discovery, attempt)
+            state.recorder.record_observation(discovery, self.observe(), RULES)
+        return read_evidence(state).missing
 
     @property
     def claimed(self):
         """The nodes that other topologies must not prune."""
         return set(self.open_state().store.state.nodes)
+
+
+def read_evidence(state):
+    return read_absence_evidence(state, Discovery.complete([]), Observation({}))
 
 
 def test_superseded_list_ends_no_absence(tmp_path):
@@ -89,11 +96,11 @@ def test_absence_ends_when_the_node_is_no_longer_a_member(tmp_path):
 @pytest.mark.parametrize(("age", "absent"), [(1, {C}), (2, set()), (None, set())])
 def test_absence_does_not_start_if_another_run_has_replaced_the_poll_with_an_old_one(tmp_path, age, absent):
     polls = Polls(tmp_path)
-    tracker = polls.open_state().absence
-    tracker.record_discovery(WITHOUT_C)
+    own = polls.open_state()
+    own.recorder.record_discovery(WITHOUT_C)
     polls.open_state().store.update(lambda state: setattr(state.polls, "last", age and state.polls.last - age))
-    tracker.record_members(polls.observe())
-    assert tracker.absence_evidence({}).missing.keys() == absent
+    own.recorder.record_observation(WITHOUT_C, polls.observe(), RULES)
+    assert read_evidence(own).missing.keys() == absent
 
 
 def test_member_in_maintenance_is_not_absent_and_stays_claimed(tmp_path):
@@ -185,15 +192,15 @@ def test_answer_from_a_dns_cache_adds_nothing_to_an_absence(tmp_path):
 def test_unusable_state_postpones_removals_until_it_works_again(tmp_path, is_remote):
     state = Polls(tmp_path, is_remote).open_state()
     state.store.stop_using_backend(StateError("no space left"))
-    evidence = state.absence.absence_evidence({})
+    evidence = read_evidence(state)
     assert "no space left" in evidence.state_problem
     assert bool(evidence.no_timers) == is_remote
     state.store.start_round()
-    assert not state.absence.absence_evidence({}).state_problem
+    assert not read_evidence(state).state_problem
 
 
 def test_run_without_a_stored_state_may_remove_members(tmp_path):
-    assert not TopologyState(Polls(tmp_path).topology).absence.absence_evidence({}).state_problem
+    assert not read_evidence(TopologyState(Polls(tmp_path).topology)).state_problem
 
 
 @pytest.mark.parametrize("is_scheduled", [False, True])
@@ -206,7 +213,7 @@ def test_summary_shows_the_missing_members_and_whether_a_schedule_runs(tmp_path,
 
 
 def test_refusal_can_name_the_time_at_which_the_absence_began(tmp_path):
-    assert "07:59" in Polls(tmp_path).open_state().absence.absence_evidence({}).clock(60)
+    assert "07:59" in read_evidence(Polls(tmp_path).open_state()).clock(60)
 
 
 def test_removal_is_forgotten_when_the_source_lists_the_node_again(tmp_path):
@@ -219,17 +226,17 @@ def test_removal_is_forgotten_when_the_source_lists_the_node_again(tmp_path):
 def test_stop_of_a_mesh_node_does_not_restart_its_absence(tmp_path):
     polls = Polls(tmp_path)
     polls.poll(WITHOUT_C, 10)
-    assert polls.open_state().absence.absence_evidence({}).stopped == {}
+    assert read_evidence(polls.open_state()).stopped == {}
 
 
 def test_outage_restarts_nothing_if_removals_have_no_delay(tmp_path):
     polls = Polls(tmp_path, is_remote=True, absent_for=0)
     polls.poll(WITHOUT_C, 0, 10, 10, 500)
-    assert polls.open_state().absence.absence_evidence({}).elapsed == {C: 520}
+    assert read_evidence(polls.open_state()).elapsed == {C: 520}
 
 
 def test_gap_without_absences_keeps_the_evidence_that_the_source_omits_running_nodes(tmp_path):
     polls = Polls(tmp_path, is_remote=True, **DNS)
     for discovery, gap in ((EVERY_NODE, 0), (listing(A, C), 10), (EVERY_NODE, 10), (WITHOUT_C, 300), (EVERY_NODE, 10)):
         polls.poll(discovery, gap)
-    assert polls.open_state().absence.absence_evidence({}).samples
+    assert read_evidence(polls.open_state()).samples

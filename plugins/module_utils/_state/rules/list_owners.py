@@ -14,7 +14,7 @@ from ..._model.nodes import Discovery
 from ..._planner.node_lists import list_entry, name_in_entry
 from ..storage.records import ListOwner
 from ..storage.schema import State
-from .project_copies import ProjectCopies
+from .readings import OwnList
 
 _KEPT_OWNERS = 16
 """The limit for the copies of one cluster. A CI system may use a new checkout for each run."""
@@ -30,9 +30,9 @@ class ForeignNodes(NamedTuple):
     shared: Set[str]
 
 
-def with_list_of_copy(state: State, copies: ProjectCopies, discovery: Discovery) -> dict[str, ListOwner]:
+def with_list_of_copy(state: State, own_list: OwnList, discovery: Discovery) -> dict[str, ListOwner]:
     """Return the stored owners after a run of this copy. An owner is forgotten when all its nodes have stopped."""
-    copy, entries, owners = copies.copy, _list_entries(discovery), dict(state.list_owners)
+    copy, entries, owners = own_list.copy, _list_entries(discovery), dict(state.list_owners)
     last = owners.get(copy.owner, ListOwner("", "", "", frozenset(), frozenset()))
     if copy.installation and last.installation == copy.installation and last.entries != entries:
         # The schedule's own project was edited, so the lists of earlier runs by hand are out of date.
@@ -40,10 +40,10 @@ def with_list_of_copy(state: State, copies: ProjectCopies, discovery: Discovery)
             if not one.installation and one.entries & last.entries:
                 owners[key] = one._replace(entries=entries)
     owners[copy.owner] = ListOwner(
-        last.label or copy.label, copies.source_id, copy.installation, entries, last.names | discovery.names
+        last.label or copy.label, own_list.source_id, copy.installation, entries, last.names | discovery.names
     )
     alike = [key for key, one in owners.items() if key != copy.owner and one.entries & entries]
-    known = discovery.names.union(state.processes)
+    known = discovery.names.union(state.known_nodes.processes)
     return {
         key: one._replace(names=one.names & known)
         for key, one in owners.items()
@@ -51,26 +51,28 @@ def with_list_of_copy(state: State, copies: ProjectCopies, discovery: Discovery)
     }
 
 
-def find_foreign_nodes(state: State, copies: ProjectCopies, discovery: Discovery) -> ForeignNodes:
+def find_foreign_nodes(state: State, own_list: OwnList, discovery: Discovery) -> ForeignNodes:
     entries = _list_entries(discovery)
     foreign: dict[str, str] = {}
     own: set[str] = set()
-    listed_here = state.list_owners[copies.copy.owner].names if copies.copy.owner in state.list_owners else frozenset()
-    for key, one in (*state.list_owners.items(), *_infer_owners(state, copies)):
+    listed_here = (
+        state.list_owners[own_list.copy.owner].names if own_list.copy.owner in state.list_owners else frozenset()
+    )
+    for key, one in (*state.list_owners.items(), *_infer_owners(state, own_list)):
         # A laptop and a pod reach one server by different addresses. A common node shows that it is the same server.
-        has_same_answers = one.source_id.startswith(copies.list_id) and one.names & listed_here
-        if key == copies.copy.owner or one.source_id == copies.source_id or has_same_answers:
+        has_same_answers = one.source_id.startswith(own_list.given.copy) and one.names & listed_here
+        if key == own_list.copy.owner or one.source_id == own_list.source_id or has_same_answers:
             own |= one.names
         elif entries.isdisjoint(one.entries):
             foreign.update(dict.fromkeys(one.names, one.label))
     return ForeignNodes(foreign, own.intersection(foreign))
 
 
-def _infer_owners(state: State, copies: ProjectCopies) -> Iterable[tuple[str, ListOwner]]:
+def _infer_owners(state: State, own_list: OwnList) -> Iterable[tuple[str, ListOwner]]:
     """Yield the owners of the nodes that only a release which stores no owners has listed."""
     known = frozenset().union(*(one.names for one in state.list_owners.values()))
     for one in state.node_lists:
-        if set(one.copies) - {copies.list_id}:
+        if set(one.copies) - {own_list.given.copy}:
             yield one.by, ListOwner(one.by, "", "", one.names, frozenset(map(name_in_entry, one.names)) - known)
 
 

@@ -1,0 +1,97 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Gathers the inputs of ``advance``, and stores its result."""
+
+from dataclasses import replace
+
+from .._model.nodes import Discovery
+from .._model.observation import Observation
+from .._model.options import Topology
+from .._model.policy import AbsenceEvidence
+from .._planner.evidence import CachedDnsAnswerDetector
+from .._rules.base import Rules
+from .._strategies.registry import get_capabilities, has_cross_check
+from .copies.project_copies import ProjectCopies
+from .events.schedule_health import read_installed_interval
+from .rules.advance import advance
+from .rules.cluster import must_be_durable
+from .rules.readings import ClusterReading, Extras, Run, SourceReading, Stage
+from .rules.timers import open_counter
+from .storage.identity import hash_topology_on_any_controller
+from .storage.jobs import RunContext
+from .storage.schema import State
+from .storage.store import StateStore
+
+_NO_EXTRAS = Extras()
+
+
+class Recorder:
+    """Advances a topology's state by what its runs read.
+
+    ``run``: what the rules get to know about the current run.
+    ``caches``: uses the TTLs of all runs to detect DNS answers that came from a cache.
+    """
+
+    def __init__(self, store: StateStore, topology: Topology, context: RunContext, copies: ProjectCopies) -> None:
+        self.run = Run(
+            topology.policy,
+            hash_topology_on_any_controller(topology),
+            context.job,
+            is_read_only=True,
+            is_scheduled=context.is_scheduled,
+            interval=read_installed_interval(),
+            is_remote=store.is_remote,
+            write_delay=store.write_delay,
+        )
+        self.caches = CachedDnsAnswerDetector()
+        self._store, self._copies = store, copies
+        self._may_sample = any(one.samples for one in get_capabilities(topology.source))
+        self._has_cross_check = has_cross_check(topology.source)
+        self._polled_at: float | None = None
+
+    def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
+        """Store a discovery, even a failed one. This also loads what other runs have stored."""
+        store, own_list, now = self._store, self._copies.describe_list(discovery), self._store.clock()
+        self.caches.record_answers(discovery.answers)
+        self.run = replace(self.run, policy=self.run.policy.with_delay_for(discovery))
+        answers, lacks_cross_check = tuple(self.caches.longest.values()), self._has_cross_check and not attempt
+        reading = SourceReading(
+            self.run, now, discovery, own_list, attempt, answers, self._may_sample, lacks_cross_check
+        )
+        before = store.state
+
+        def advance_newest(state: State) -> State:
+            nonlocal before
+            before = replace(state)
+            return advance(state, reading)
+
+        store.replace_state(advance_newest, now)
+        self.run = replace(self.run, is_first_round=False)
+        self.caches.record_answers(store.state.longest.values())
+        self._copies.note_stored_list(own_list, before)
+        self._polled_at = now.seconds if store.state.polls.last == now.seconds else None
+
+    def record_observation(
+        self,
+        discovery: Discovery,
+        observation: Observation,
+        rules: Rules,
+        stage: Stage = Stage.DRAFT,
+        extras: Extras = _NO_EXTRAS,
+        needs_addresses: bool = False,
+    ) -> None:
+        """Store what an observation shows, if any of that is new."""
+        store, own_list, now = self._store, self._copies.describe_list(discovery), self._store.clock()
+        reading = ClusterReading(
+            self.run, now, discovery, own_list, observation, rules, stage, needs_addresses, self._polled_at, extras
+        )
+        expected = advance(store.state, reading)
+        if expected != store.state:
+            store.replace_state(lambda state: advance(state, reading), now, must_be_durable(store.state, expected))
+
+    def measure_absences(self, now: float) -> AbsenceEvidence:
+        """Return how long each member has been missing from the source."""
+        return open_counter(self._store.state, self.run.policy, self.caches.longest.values()).build_absence_evidence(
+            now
+        )

@@ -1,0 +1,65 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The one rule by which the facts about a node end."""
+
+from collections.abc import Set
+
+from ..._model.observation import Observation
+from ..._model.policy import PRUNE_WINDOW, SECONDS_PER_DAY
+from ..storage.known_nodes import KnownNode
+from ..storage.records import Eviction
+from ..storage.schema import State
+from .lists import find_rivals, is_superseded
+from .nodes import with_records
+from .readings import ClusterReading
+
+_RETENTION = 7 * SECONDS_PER_DAY
+"""Seconds for which a disconnected node that stays out is recognised if it returns."""
+
+
+def forget_nodes(state: State, reading: ClusterReading) -> State:
+    """Forget each node that is no longer a member, because another node may get its name and its address.
+
+    The process of a mesh's node may still run or return, so that and its eviction stay until they are known to be over.
+    """
+    known, observation, table = state.known_nodes, reading.observation, reading.observation.member_table
+    # A lone node without data lists no old member.
+    knows_members = reading.has_listed_node_answered and (not table or table.established)
+    members = observation.members.union(entry.id for entry in (table.entries if table else ()))
+    changed = {
+        key: KnownNode(process=one.process, eviction=one.eviction)
+        for key, one in known.records.items()
+        if knows_members and key not in members
+    }
+    if not reading.run.is_read_only:  # it may run where the nodes cannot be reached, or with an untried list
+        for name in known.processes.keys() & {*state.left, *reading.extras.stopped}:
+            changed[name] = changed.get(name, known.get(name))._replace(process=None)
+        for name in _find_ended_evictions(state, reading):
+            changed[name] = changed.get(name, known.get(name))._replace(eviction=None)
+    return with_records(state, changed)
+
+
+def _find_ended_evictions(state: State, reading: ClusterReading) -> Set[str]:
+    """Return the disconnected nodes that should be members again, and those that have stayed out."""
+    evictions, observation, now = state.known_nodes.evictions, reading.observation, reading.now.wall
+    if not (evictions and observation.views):
+        return frozenset()
+    held = (hold.nodes for hold in state.holds if hold.until is None or hold.until > now)
+    wanted = reading.discovery.names.difference(*held)
+    if is_superseded(state, reading.own_list) or find_rivals(state):
+        wanted = wanted.difference(*observation.peer_lists.values())  # an old list excuses no node that is back
+    # Without an incarnation, only a quick return shows that the node has not restarted.
+    return {
+        name
+        for name, one in evictions.items()
+        if name in wanted
+        or not (is_back(name, one, observation) or now - one.at < (_RETENTION if one.incarnation else PRUNE_WINDOW))
+    }
+
+
+def is_back(name: str, eviction: Eviction, observation: Observation) -> bool:
+    """Return True if the node is a running member, and is not known to have restarted."""
+    incarnation = observation.incarnations.get(name)
+    has_restarted = incarnation and eviction.incarnation and incarnation != eviction.incarnation
+    return name in observation.responding_or_linked_nodes and not has_restarted

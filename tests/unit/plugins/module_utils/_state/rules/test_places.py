@@ -1,0 +1,64 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The listed node on which each member ran."""
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
+    DEAD,
+    RUNS,
+    MemberEntry,
+    MemberTable,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import find_successors
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import Stage
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
+
+from .readings import observe
+
+
+def table(running, dead=None, **fields):
+    """Build a table from the members' names by ID."""
+    states = ((running, RUNS), (dead or {}, DEAD))
+    entries = tuple(MemberEntry(name, key, state) for members, state in states for key, name in members.items())
+    lists = {name: frozenset(one.name for one in entries) - {name} for name in running.values()}
+    return MemberTable("system", entries, member_lists=lists, **{"fails_over": True, **fields})
+
+
+def pod(name, address):
+    return Node(address, address, attributes={"namespace": "shop", "pod_name": name})
+
+
+def test_pod_is_recognised_at_a_new_address_and_another_pod_at_its_old_address_is_not():
+    state = observe(State(), Discovery.complete([pod("cache-0", "10.0.0.1")]), table({"old": "10.0.0.1"}))
+    moved, stranger = pod("cache-0", "10.0.0.2"), pod("cache-1", "10.0.0.1")
+    assert find_successors(state, [moved, stranger]) == {"old": "10.0.0.2"}
+    assert find_successors(state, [stranger]) == {}
+
+
+@pytest.mark.parametrize("seen", [table({}, {"old": "a"}), table({"old": "a"}, fails_over=False), table({"old": "b"})])
+def test_only_a_running_and_listed_member_of_a_cluster_with_failovers_is_stored(seen):
+    assert find_successors(observe(State(), Discovery.complete([Node("a")]), seen), [Node("a"), Node("b")]) == {}
+
+
+def test_node_is_stored_for_as_long_as_the_member_is_in_the_table():
+    state, nodes = State(), [Node("a")]
+    for seen, expected in (
+        (table({"old": "a"}), {"old": "a"}),
+        (table({"new": "a"}, established=False), {"old": "a"}),
+        (table({"new": "a"}, {"old": "old"}), {"old": "a", "new": "a"}),
+        (table({"new": "a"}), {"new": "a"}),
+    ):
+        state = observe(state, Discovery.complete(nodes), seen)
+        assert find_successors(state, nodes) == expected
+
+
+def test_node_that_takes_over_in_a_maintenance_succeeds_all_earlier_members():
+    def end_maintenance(state, node, seen, replaced):
+        listed = Discovery.complete([Node(node), Node("z")])
+        return observe(state, listed, seen, stage=Stage.MAINTENANCE, replaced=replaced)
+
+    state = end_maintenance(State(), "b", table({"2": "b", "9": "z"}, {"1": "a"}), {"1": "b", "8": "unlisted"})
+    state = end_maintenance(state, "c", table({"3": "c"}, {"1": "a", "2": "b", "9": "z"}), {"2": "c"})
+    assert find_successors(state, [Node("c"), Node("z")]) == {**dict.fromkeys("123", "c"), "9": "z"}
