@@ -242,7 +242,7 @@ policy.absent_for:
   - How long a node must be missing from complete discoveries before it may be pruned. Give seconds or a duration such
     as V(10m). Until then the prune is refused with the reason C(not_yet).
   - A gap between two discoveries counts for at most a third of this time. Cached answers do not count.
-  - The time adds up across all runs that share the state directory (O(memory)), including read-only runs. Without a
+  - The time adds up across all runs that share the state directory (O(memory)), except in check mode. Without a
     state directory it counts within one run only, so a value above a few seconds requires a loop (C(duration)).
   - If it is not set, it is V(10m) for a cluster with a member table, V(5m) for the live members of any other cluster
     with a generated list (not C(static) or an inventory file), and otherwise V(0s).

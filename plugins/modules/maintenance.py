@@ -315,6 +315,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
     )
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
     state = open_state(topology, params["memory"])
+    state.store.skips_writes = request.check_mode
     if state.store.problem:  # it may hold the record of another member
         remedy = f". {USE_STATE_OF_SCHEDULE}" if state.must_last else ""
         raise OptionError("memory", state.store.problem + remedy)

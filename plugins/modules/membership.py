@@ -821,10 +821,11 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
         loops=bool(timing.duration),
         cluster_file=params["cluster_file"],
     )
+    state.store.skips_writes = request.check_mode
     if params["memory_settle"]:
-        state.table.override_pending_change(for_later_runs=not request.check_mode)
+        state.table.clear_pending_change()
     if params["clear_holds"]:
-        state.holds.clear(for_later_runs=not request.check_mode)
+        state.holds.clear()
     state.copies.makes_current = params["make_current"]
     state.schedule.mask_secrets = state.events.mask_secrets = request.mask_secrets
     state.events.has_hook, state.events.hook_id = params["queue_events"], params["hook_id"] or ""

@@ -30,6 +30,12 @@ _PAUSES = (
 )
 _REDIS = tuple(f"_drivers/test_redis_cluster{name}.py" for name in ("", "_rules", "_p*", "_step_checks"))
 _COPIES = tuple(f"_state/copies/test_{name}.py" for name in ("copy_facts", "project_copies", "rule_for_copies"))
+_STATE_RULES = (
+    "_state/rules/test_*.py",
+    "_state/safeguards/test_*absence*.py",
+    "_state/events/test_schedule_health.py",
+    *_COPIES[:2],
+)
 _PATTERNS = {
     "_config/unused_options.py": ("_config/test_unused_options.py",),
     "_model/revision.py": ("_planner/test_node_lists.py",),
@@ -61,13 +67,12 @@ _PATTERNS = {
     "_reconcile/gates.py": ("_reconcile/test_executor.py",),
     "_reconcile/locking.py": ("_reconcile/test_round_lock.py",),
     "_reconcile/machines.py": ("_maintenance/test_selection.py",),
-    "_state/copies/never_listed.py": (*_COPIES[:2], "_planner/test_guests.py"),
+    "_state/recorder.py": ("_state/test_recorder.py", *_STATE_RULES),
+    "_state/rules/[!_]*.py": _STATE_RULES,
     "_state/copies/project_copies.py": _COPIES,
-    "_state/safeguards/absence_tracker.py": ("_state/safeguards/test_*absence*.py",),
     "_state/safeguards/aliases.py": ("_planner/test_protection.py",),
     "_state/safeguards/evictions.py": ("_state/safeguards/test_evictions.py",),
     "_state/safeguards/holds.py": ("_state/safeguards/test_holds.py",),
-    "_state/safeguards/known_cluster.py": ("_state/safeguards/test_known_cluster.py",),
     "_state/storage/lease.py": ("_state/storage/test_lease.py",),
     "_state/storage/lock.py": ("_state/safeguards/test_lock_and_pause.py",),
     "_state/safeguards/pause.py": _PAUSES,
@@ -87,8 +92,6 @@ ONLY_FUNCTIONS = {
         "_drivers/external/programs/galera.py": "describe_restart",
         "_drivers/external/programs/mongodb.py": "read was_never_used ask_to_accept check_host is_name_of measure_fit "
         "settings_for describe_unknown_keys describe_changed_settings count_tolerated_failures",
-        "_state/safeguards/known_cluster.py": "_describe_unread_majority ClusterIdentity.record_cluster "
-        "ClusterIdentity.known_revision ClusterIdentity._record_revision",
     }.items()
 }
 """The files of which only some functions are mutated. Tests on real servers cover the other functions."""

@@ -96,3 +96,13 @@ def test_lock_has_one_holder_and_shows_that_it_changed_hands(place):
     assert asyncio.run(other.acquire(0)) is None
     assert other.was_contended
     other.release()
+
+
+def test_check_mode_stores_nothing(place):
+    runs = place.runs()
+    assert runs.converge(FIVE, check=True)["findings"] == []
+    assert runs.open_state().store.state.saved is None
+    runs.converge(FIVE)
+    assert pruned(runs.converge(FIVE[:4], check=True)) == [FIVE[4]]
+    stored = runs.open_state().store.state
+    assert (stored.polls.missing, sorted(stored.nodes)) == ({}, FIVE)

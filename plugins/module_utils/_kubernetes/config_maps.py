@@ -78,14 +78,14 @@ class ConfigMapClient:
                 return found
             check_list_deadline(what, started, api_timeout(), TIMEOUT_VARIABLE)
 
-    def write(self, content: ConfigMap) -> ConfigMap:
+    def write(self, content: ConfigMap, is_dry_run: bool = False) -> ConfigMap:
         """Replace the object if it has a ``resourceVersion``, and else create it. Return the stored object.
 
         :raises ConflictError: the write was based on an outdated object, and had no effect.
         """
         metadata = content["metadata"]
         body = json.dumps({**content, "apiVersion": "v1", "kind": "ConfigMap"}).encode()
-        query = f"?fieldManager={FIELD_MANAGER}"
+        query = f"?fieldManager={FIELD_MANAGER}{'&dryRun=All' if is_dry_run else ''}"
         if "resourceVersion" in metadata:
             stored = self._request("update", "PUT", f"/{metadata['name']}{query}", body)
         else:

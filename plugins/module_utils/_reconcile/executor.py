@@ -46,7 +46,7 @@ class PlanExecutor:
         if not read_gates(state, self._driver.rules, discovery, observation, {}, ()).may_settle_pending_change:
             return False
         if check_mode:
-            state.table.override_pending_change(for_later_runs=False)
+            state.table.clear_pending_change()
             record.add_finding(
                 Finding("an earlier change has an unknown outcome, which a real run settles first", Code.STEP_UNKNOWN)
             )

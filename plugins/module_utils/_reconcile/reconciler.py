@@ -87,7 +87,7 @@ class Reconciler:
         await old.close()
 
     async def inspect(self) -> None:
-        self._start_run(is_read_only=True)
+        self._start_run(RunMode.INSPECT)
         try:
             await Round(self._context, self.record, RunMode.INSPECT, WorkLeft(), None).run()
             await self._record_ok_to_stop()
@@ -118,10 +118,10 @@ class Reconciler:
     async def _converge(
         self, check_mode: bool, max_rounds: int, changed: asyncio.Event | None, interval: float
     ) -> WorkLeft:
-        self._start_run(check_mode)
-        failure = None
+        mode, failure = RunMode.CHECK if check_mode else RunMode.APPLY, None
+        self._start_run(mode)
         try:
-            left = await self._run_rounds(RunMode.CHECK if check_mode else RunMode.APPLY, max_rounds, changed)
+            left = await self._run_rounds(mode, max_rounds, changed)
         except BaseException as error:
             failure = str(error) if isinstance(error, ClusterError) else None
             for text in self.record.harm:  # the run fails with another message
@@ -166,13 +166,15 @@ class Reconciler:
         if must_reach_all and self.record.has_unreachable_desired_node(READY):
             self.record.abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
 
-    def _start_run(self, is_read_only: bool) -> None:
+    def _start_run(self, mode: RunMode) -> None:
+        is_read_only, self._state.store.skips_writes = mode is RunMode.INSPECT, mode is RunMode.CHECK
         self.driver.start_run()
         self._announcer.start_run()
         self.record.describe_overdue = self._announcer.describe_overdue
-        self._context.executor.harm.start_run(is_read_only)
+        self._context.executor.harm.start_run(mode is not RunMode.APPLY)
         self._state.recorder.run = replace(self._state.recorder.run, is_read_only=is_read_only)
-        self._state.copies.is_read_only = is_read_only and not self._state.copies.is_installation
+        # The advice on an outdated schedule must not count on a list that check mode does not store.
+        self._state.copies.is_read_only = mode is not RunMode.APPLY and not self._state.copies.is_installation
 
     async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: asyncio.Event | None) -> WorkLeft:
         left = WorkLeft(joins_first=mode is RunMode.APPLY)

@@ -98,6 +98,9 @@ class _ReplayedBackend(StateBackend):
         is_urgent = synced or self.is_remote
         return cast(State, self._access_state(lambda: self._backend.update(change, now, is_urgent), now))
 
+    def check_writable(self) -> None:
+        self.run_once(self._backend.check_writable)
+
     def read_history(self) -> bytes:
         return self._backend.read_history()
 

@@ -73,11 +73,11 @@ def next_step(
     check_max_rounds(max_rounds)
     replay = Replay(learned)
     state = replay.open_state(topology, memory, not (inspect or check_mode), cluster_file)
-    state.copies.makes_current = make_current
+    state.store.skips_writes, state.copies.makes_current = check_mode and not inspect, make_current
     state.events.has_hook, state.events.hook_id = queue_events, hook_id
     state.events.mask_secrets = lambda value: mask(value, ())
     if clear_holds:
-        state.holds.clear(for_later_runs=not check_mode)
+        state.holds.clear()
     record = RunRecord(
         topology.name, full, check_mode, PreviousRunEndState(verdict=None if inspect else state.run_log.verdict)
     )

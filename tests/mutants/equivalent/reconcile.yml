@@ -164,8 +164,8 @@
   reason: Logging only.
 - file: _reconcile/round_inputs.py
   function: RoundInputs.observe_last_members
-  original: 'if self._unlisted and (found := await self.read_views(discovery)).peer_lists:'
-  mutated: 'if True and (found := await self.read_views(discovery)).peer_lists:'
+  original: 'if self._unlisted and (found := await self.read_views(late)).peer_lists:'
+  mutated: 'if True and (found := await self.read_views(late)).peer_lists:'
   reason: Timing only. The listed nodes are observed once more.
 - file: _reconcile/reconciler.py
   function: Reconciler.__init__
@@ -265,8 +265,3 @@
   original: can_poll = may_poll and any(one.has_ttl for one in strategies)
   mutated: can_poll = True and any(one.has_ttl for one in strategies)
   reason: Timing only. Polls only start a round early.
-- file: _reconcile/round.py
-  function: Round._forget_evictions
-  original: 'if self._mode is not RunMode.APPLY or not self._state.store.state.evictions:'
-  mutated: 'if self._mode is not RunMode.APPLY or False:'
-  reason: Without evictions, there is nothing to forget.

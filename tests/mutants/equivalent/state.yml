@@ -13,39 +13,6 @@
   original: now + min(_FIRST_DELAY * 2 ** min(attempts - 1, 16), _LONGEST_DELAY) if harm.mesh else None,
   mutated: now + min(_FIRST_DELAY * 2 ** min(attempts - 1, 15), _LONGEST_DELAY) if harm.mesh else None,
   reason: Any exponent from 6 on gives the longest delay. The limit only prevents an overflow.
-- file: _state/safeguards/absence_tracker.py
-  function: AbsenceTracker.record_members
-  original: 'if state.maintenance:'
-  mutated: 'if True:'
-  reason: Without records, no name is subtracted. The condition saves reading the clock.
-- file: _state/safeguards/absence_tracker.py
-  function: AbsenceTracker.record_members
-  original: 'if state.polls.missing or members - state.polls.nodes_in_last_poll:'
-  mutated: 'if True:'
-  reason: Without unlisted members, the update records no absence. The condition saves a write.
-- file: _state/safeguards/absence_tracker.py
-  function: AbsenceTracker.record_discovery.store_poll_and_listed_nodes
-  original: is_poll = discovery.status != FAILED and self._record_discovery_as_poll(discovery, state,
-    now.seconds)
-  mutated: is_poll = True and self._record_discovery_as_poll(discovery, state, now.seconds)
-  reason: A failed discovery lists no node, so it changes no absence, and only a complete one proves any.
-- file: _state/copies/never_listed.py
-  function: NeverListedMembers.record
-  original: found = found.intersection(prune_candidates(discovery, observation, self._topology.policy))
-    if found else found
-  mutated: found = found.intersection(prune_candidates(discovery, observation, self._topology.policy))
-    if True else found
-  reason: An empty set stays empty. The condition saves finding the candidates.
-- file: _state/copies/never_listed.py
-  function: NeverListedMembers.record
-  original: 'if keys != self._store.state.never_listed:'
-  mutated: 'if True:'
-  reason: Storing the same members changes nothing. The condition saves a write.
-- file: _state/copies/never_listed.py
-  function: select_unknown_to_schedule
-  original: 'if not (names and any(one.reads_project for one in sources)):'
-  mutated: 'if not (True and any(one.reads_project for one in sources)):'
-  reason: Without names, the result is empty either way. The condition saves reading the lists.
 - file: _state/copies/project_copies.py
   function:
     - ProjectCopies._name_copy_of
@@ -63,38 +30,6 @@
   original: 'if is_unapplied != newest.is_unapplied:'
   mutated: 'if True:'
   reason: Storing the same mark changes nothing. The condition saves a write.
-- file: _state/copies/project_copies.py
-  function: ProjectCopies._find_missed_changes
-  original: revision=self._find_revision(discovery) if state.node_lists[-1].names != names else None,
-  mutated: revision=self._find_revision(discovery) if True else None,
-  reason: The newest list is current at any revision. The condition saves calling git.
-- file: _state/copies/project_copies.py
-  function: ProjectCopies.record_list
-  original: state.node_lists = with_list_of_run(state.node_lists, given._replace(copies=(twins,)), True,
-    True)
-  mutated: state.node_lists = with_list_of_run(state.node_lists, given._replace(copies=(twins,)), False,
-    True)
-  reason: The list has just become the newest.
-- file: _state/copies/project_copies.py
-  function: ProjectCopies.record_list
-  original: if not missed and all(
-  mutated: if not missed and any(
-  reason: They differ only for a cluster's first list, which has no earlier list to return to.
-- file: _state/copies/never_listed.py
-  function: NeverListedMembers.forget_former_members
-  original: 'if gone and not discovery.names.isdisjoint(observation.peer_lists):'
-  mutated: 'if True and not discovery.names.isdisjoint(observation.peer_lists):'
-  reason: The condition only saves an update that would change nothing.
-- file: _state/safeguards/aliases.py
-  function: record_aliases
-  original: 'if backend and unplaced and observation.responding_or_linked_nodes - discovery.names:'
-  mutated: 'if backend and True and observation.responding_or_linked_nodes - discovery.names:'
-  reason: The condition only saves a search for no pattern.
-- file: _state/safeguards/aliases.py
-  function: record_aliases
-  original: 'if found or aliases != store.state.aliases:'
-  mutated: 'if True:'
-  reason: The condition only saves an update that would change nothing.
 - file: _state/safeguards/aliases.py
   function: _read_hosts_of_others
   original: other = decode_state(stored.content or b"", store.clock())

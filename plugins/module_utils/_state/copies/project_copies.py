@@ -56,7 +56,8 @@ _INSTALL_AGAIN = (
 class ProjectCopies:
     """Compares this run's node list with the lists of the other copies that share the state.
 
-    ``is_read_only``: whether the run stores no list, as ``status`` does. ``are_written``: see ``OwnList``.
+    ``is_read_only``: whether the run stores no list, as ``status`` and check mode do.
+    ``are_written``: see ``OwnList``.
     ``makes_current``: whether the run's next complete list becomes the newest, even if it was superseded.
     ``is_installation``: whether the run stores its list although it only reads the cluster.
     """

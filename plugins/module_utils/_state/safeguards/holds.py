@@ -115,9 +115,8 @@ class Holds:
         if steps:
             self._update(lambda state: setattr(state, "holds", _without_steps(state.holds, steps)))
 
-    def clear(self, for_later_runs: bool) -> None:
+    def clear(self) -> None:
         """End all holds, because a person has asked for that."""
-        self.is_read_only = not for_later_runs
         self.release(lambda hold: hold.nodes)
 
     @property

@@ -22,7 +22,6 @@ class MembershipChangeState:
     def __init__(self, store: StateStore) -> None:
         self._store = store
         self._ids: dict[str, str] = {}
-        self._is_overridden = False
         self.identities: dict[str, dict[str, str]] = {}
 
     @property
@@ -72,7 +71,6 @@ class MembershipChangeState:
 
     def store_pending_change(self, verb: str, node: str, asked: str) -> None:
         """Store a membership change before requesting it, because it may take effect after this process has ended."""
-        self._is_overridden = False
         if verb != CONNECT and node in self._ids:
             member_id = self._ids[node]
             self.identities[node] = {"id": member_id, "listed_as": self.source_names_by_member_id.get(member_id, node)}
@@ -85,7 +83,7 @@ class MembershipChangeState:
     def pending_change(self, is_request_over: IsRequestOver) -> str | None:
         """Return a message about a membership change that was requested earlier and may still take effect, or None."""
         intent = self._store.state.intent
-        if not intent or self._is_overridden or is_request_over(intent.asked_id or intent.asked):
+        if not intent or is_request_over(intent.asked_id or intent.asked):
             return None
         return (
             f"the request to {intent.verb} {intent.node}, sent to {intent.asked} at "
@@ -105,12 +103,3 @@ class MembershipChangeState:
         intent = self._store.state.intent
         if intent and is_request_over(intent.asked_id or intent.asked):
             self.clear_pending_change()
-
-    def override_pending_change(self, for_later_runs: bool) -> None:
-        """Stop waiting for the pending membership change, because the operator confirmed that it has finished.
-
-        The operator confirms this with the option ``memory_settle``.
-        """
-        if for_later_runs:
-            self.clear_pending_change()
-        self._is_overridden = True

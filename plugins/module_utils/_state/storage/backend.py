@@ -150,6 +150,10 @@ class StateBackend(ABC):
         """
 
     @abstractmethod
+    def check_writable(self) -> None:
+        """Raise ``StateError`` if an update would fail. Nothing is written."""
+
+    @abstractmethod
     def read_history(self) -> bytes:
         """Return the history, which has one JSON line for each change. It is empty if it cannot be read."""
 

@@ -85,6 +85,9 @@ class StateConfigMap(StateBackend):
         self._object.modify(change_document)
         return state
 
+    def check_writable(self) -> None:
+        self._object.check_writable()
+
     def read_history(self) -> bytes:
         try:
             return self._object.read().get(HISTORY_KEY, "").encode()

@@ -102,9 +102,9 @@ def check_directory(folder: str) -> None:
     nearest = _find_existing_parent(folder)
     if not (os.path.isdir(nearest) and os.access(nearest, os.W_OK | os.X_OK)):
         raise StateError(
-            f"state directory {os.path.dirname(folder)} (option memory) cannot be used, because the schedule cannot "
-            f"write to {nearest}. Remove the option, or create the directory for the schedule's user. With systemd, "
-            "also add it to ReadWritePaths in schedule_systemd_settings"
+            f"state directory {os.path.dirname(folder)} (option memory) cannot be used, because the run cannot "
+            f"write to {nearest}. Remove the option, or create the directory for the run's user. For a schedule with "
+            "systemd, also add it to ReadWritePaths in schedule_systemd_settings"
         )
 
 

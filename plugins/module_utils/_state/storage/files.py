@@ -16,7 +16,16 @@ from ..._model.findings import Code, Finding
 from .backend import Change, Lock, LostStateError, StateBackend, StateError, StoredState
 from .clock import ClockReading, format_utc
 from .clock import now as local_time
-from .directory import COPY_FILE, MAX_STATE_BYTES, STATE_FILE, create_directory, find_directories_by_name, read_state
+from .directory import (
+    COPY_FILE,
+    MAX_STATE_BYTES,
+    STATE_FILE,
+    check_directory,
+    check_free_space,
+    create_directory,
+    find_directories_by_name,
+    read_state,
+)
 from .lock import FileLock
 from .private_files import NEW_SUFFIX, hold_file_lock, open_private, replace_file, set_modification_time
 from .reserve import ReserveFile
@@ -148,6 +157,11 @@ class StateFiles(StateBackend):
             raise StateError(
                 f"state directory {self.location} (option memory) cannot be written to: {error.strerror}"
             ) from error
+
+    def check_writable(self) -> None:
+        check_free_space(self.location)
+        if self._owner is None:
+            check_directory(self.location)
 
     def read_history(self) -> bytes:
         try:

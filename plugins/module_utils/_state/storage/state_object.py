@@ -89,6 +89,12 @@ class StateObject:
             is_temporary=True,
         )
 
+    def check_writable(self) -> None:
+        """Have the API server check a write without making it."""
+        with self.mutex:
+            self._try_to_write(self.read(), "", is_dry_run=True)
+            self.expire_cache()
+
     def damaged_error(self, problem: str = "is damaged", kind: type[StateError] = LostStateError) -> StateError:
         return kind(
             f"the state in {self.location} (option memory) {problem}. To reset the state, which also ends a pause "
@@ -101,7 +107,7 @@ class StateObject:
             "collection on this controller"
         )
 
-    def _try_to_write(self, data: Data, write_id: str) -> bool:
+    def _try_to_write(self, data: Data, write_id: str, is_dry_run: bool = False) -> bool:
         stored = self._cached or {}
         self.expire_cache()  # a write that fails may still take effect
         if stored.get("immutable"):
@@ -123,7 +129,7 @@ class StateObject:
         }
         try:
             with self.namespace.translate_errors():
-                self._cached = self.namespace.client.write({"metadata": metadata, "data": data})
+                self._cached = self.namespace.client.write({"metadata": metadata, "data": data}, is_dry_run)
         except ConflictError:
             return False
         return True

@@ -29,6 +29,7 @@ class StateStore:
     ``problem``: the last error that made the back end unusable.
     ``label``: the run's cluster file or schedule, if the state is to remain this file's (see ``namesakes.py``).
     ``has_missed_updates``: whether the last :meth:`read_latest_state` failed.
+    ``skips_writes``: in check mode, updates change only this run's copy of the state.
     ``is_remote``, ``write_delay``, ``reserve``: see :class:`StateBackend`.
     ``only_reads``: the topology's definition, if this run comes from a cluster file and only reads the cluster.
     """
@@ -47,7 +48,7 @@ class StateStore:
         self.is_remote = bool(backend and backend.is_remote)
         self.write_delay = backend.write_delay if backend else 0.0
         self.reserve = backend.reserve if backend else None
-        self.has_missed_updates = False
+        self.has_missed_updates = self.skips_writes = self._has_own_copy = False
         self.only_reads: Definition | None = None
         self.state = State(topology)
         self._topology = topology
@@ -117,6 +118,9 @@ class StateStore:
 
         if self.backend:
             try:
+                if self.skips_writes:
+                    change(self._read_own_copy(self.backend, now))
+                    return
                 self.state = self.backend.update(merge_unsaved_state_and_update, now, synced)
                 self._has_unwritten = False
                 return
@@ -124,6 +128,14 @@ class StateStore:
                 self.stop_using_backend(error)
         change(self.state)
         self._has_unwritten = True
+
+    def _read_own_copy(self, backend: StateBackend, now: ClockReading) -> State:
+        """Read the state once, and fail as a write would, so that check mode predicts the refusals of a real run."""
+        if not self._has_own_copy:
+            state = backend.read(now)
+            backend.check_writable()
+            self.state, self._has_own_copy = state or State(self._topology), True
+        return self.state
 
     def replace_state(
         self, compute: Callable[[State], State], now: ClockReading | None = None, synced: bool = False

@@ -425,7 +425,7 @@ def test_pending_change_is_settled_only_if_the_rules_and_the_gates_allow_it(
     )
     assert (stages.settle_change.called, state.table.has_pending_change) == (
         is_called,
-        case not in ("settled", "no change"),
+        case not in ("settled", "no change", "check mode"),  # check mode has its own copy of the state
     )
     assert bool(read_gates(state, stages.rules, *inputs, {}, ()).pending_change) is blocks
 

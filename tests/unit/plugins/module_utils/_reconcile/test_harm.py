@@ -230,7 +230,7 @@ def test_lost_data_holds_the_step_until_a_person_clears_it(tmp_path, monkeypatch
     runs.cluster.isolate(X)
     runs.clock.advance(30 * 86400)
     assert refusals(runs.converge(listed)) == {X: "held"}
-    runs.open_state().holds.clear(for_later_runs=True)
+    runs.open_state().holds.clear()
     assert runs.converge(listed)["verdict"] == "whole"
 
 

@@ -250,6 +250,7 @@ def test_node_that_comes_back_is_disconnected_again_only_after_a_real_run_has_se
     assert (refusals(result), "node_returns" in findings(result)) == ({D: "reconnects"}, True)
     assert findings(Scene(tmp_path, scene.driver, protect=[D]).converge(THREE)) == []
     scene.converge(FOUR, check=True)
+    scene.inspect(FOUR)
     result = scene.converge(THREE)
     assert (refusals(result), "node_returns" in findings(result)) == ({D: "reconnects"}, False)
     scene.converge(FOUR)

@@ -128,7 +128,7 @@ def test_empty_source_is_named_as_the_cause_while_members_run(tmp_path):
 def test_former_member_that_a_confirming_answer_lists_again_is_observed_once(tmp_path):
     scene = deployed(tmp_path, handover_for=60)
     scene.cluster.complete([*GREEN, X])
-    scene.converge([*BLUE, *GREEN], check=True)
+    scene.inspect([*BLUE, *GREEN])
     scene.clock.advance(60)
     scene.driver.settle = AsyncMock(wraps=scene.driver.settle)
     scene.converge(GREEN, [*GREEN, A], check=True)

@@ -281,7 +281,9 @@ def test_running_pod_missing_from_the_endpoints_cannot_be_pruned_by_other_topolo
         assert refusals(other.converge(names(3, 4)))[name(5)] == "still_running"
         assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
     other.running = names()
-    other.converge(names(3, 4), check=True)
+    state = other.open_state()
+    for attempt in (0, 1):  # the second discovery has the cross-check
+        state.recorder.record_discovery(Discovery.complete([Node(one) for one in names(3, 4)]), attempt)
     assert pruned(one.converge(names(1, 2, 3, 4))) == [name(5)]
 
 

@@ -92,11 +92,10 @@ def test_hold_is_released_for_single_nodes(holds):
     assert held_nodes(holds) == [("y",)]
 
 
-@pytest.mark.parametrize("for_later_runs", [True, False])
-def test_check_mode_clears_the_holds_only_for_its_own_run(store, holds, for_later_runs):
+def test_person_can_clear_all_holds(store, holds):
     holds.hold_steps(LOST_DATA)
-    holds.clear(for_later_runs)
-    assert (held_nodes(holds), held_nodes(Holds(store))) == ([], [] if for_later_runs else [("x",)])
+    holds.clear()
+    assert held_nodes(Holds(store)) == []
 
 
 def test_new_hold_is_written_durably_and_a_run_without_holds_touches_neither_state_nor_clock(store, holds):
