@@ -75,9 +75,9 @@ def run_in_process(
 ) -> dict[str, dict[str, Any]]:
     """Run a command for each request concurrently, and return the results, keyed like the requests.
 
-    :param log_file: the file from which events are printed, with those of each request's ``events_file``.
-    :param loops: the loops whose hooks are to run. One without a request has failed, which its hook reports.
-    :param observe: gets each event.
+    :param log_file: the file of events to print. The events in each request's ``events_file`` are printed too.
+    :param loops: the loops whose hooks run meanwhile. A loop without a request has failed, and its hook reports that.
+    :param observe: is called with each event.
     """
     dispatchers = {}
     for key, topology in loops.items():

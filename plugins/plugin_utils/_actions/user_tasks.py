@@ -68,11 +68,11 @@ def write_wrappers(topology: TopologyDefinition, options: Iterable[str], becomes
 
 
 def _shield_connection(topology: TopologyDefinition, becomes: bool) -> dict[str, Any]:
-    """Return variables that keep the play's connection settings for its servers, and away from the topology's place."""
+    """Return variables that apply the play's connection settings to its servers, but not to the topology's host."""
     task = topology.caller.task
     of_play = topology.caller.variable_manager.get_vars(play=task.get_play(), task=task)
     is_place = f"'{TOPOLOGIES}' in group_names" if topology.has_host else "inventory_hostname_short == 'localhost'"
-    # Ansible evaluates the interpreter with the variables of the play's host, and the rest with those of the delegate.
+    # Ansible evaluates the interpreter with the variables of the play's host, but the others with the delegate's.
     is_place += f" or '{topology.name if topology.has_host else 'localhost'}' in ansible_delegated_vars | default([])"
     of_place = {
         "ansible_become": becomes,

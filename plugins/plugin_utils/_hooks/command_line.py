@@ -79,7 +79,7 @@ class CommandLine:
     def __init__(self, topology: TopologyDefinition) -> None:
         task, variables = topology.caller.task, topology.variables
         self.directory = os.getcwd()
-        # A topology of the inventory takes no setting from a play's variables, so those of the call become extra ones.
+        # A topology in the inventory refuses settings in a play's variables, so the call's settings are passed with -e.
         of_call = {name for one in topology.layers if one.origin is Origin.CALL for name in one.values if topology.host}
         written = dict(topology.caller.variables)  # a secret stays a template
         if "topology_policy" in of_call:

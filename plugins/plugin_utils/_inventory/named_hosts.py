@@ -65,7 +65,7 @@ class NamedHosts:
         return {node: hosts[0] for node, hosts in found.items() if len(hosts) == 1}
 
     def add(self, name: str, group: str, variables: _Variables) -> None:
-        """Add a node's host to the group, with those of its variables that the user has not set.
+        """Add a node's host to the group. A variable that the user has set for the host keeps its value.
 
         A machine with several nodes keeps only the values that they share.
         """

@@ -53,7 +53,7 @@ class OtherInventories:
         return [one.groups[name] for one in (self._inventory, self.later) if name in one.groups]
 
     def list_declared(self, groups: Iterable[str]) -> list[str]:
-        """Return those of the groups that a file declares. Most runs need not parse any inventory for this."""
+        """Return the given groups that an inventory file declares. The files are parsed only if they mention one."""
         names = list(groups)
         is_named = any(has_any_text(file, names) for file in self.files)
         return list(filter(self.find_groups, names)) if is_named else []

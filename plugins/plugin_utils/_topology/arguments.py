@@ -49,7 +49,7 @@ _TYPE_ERRORS = (ArgumentTypeError, ElementError, SubParameterTypeError)
 
 
 class UnsafeMessageError(TopologyError):
-    """An error whose message may quote a secret: that of a template, or that of a value with the wrong type."""
+    """A failed template or a value of the wrong type. The message may quote a secret."""
 
 
 def build_arguments(

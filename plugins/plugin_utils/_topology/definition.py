@@ -24,11 +24,12 @@ from .layers import SETTINGS, Layer, merge_by_key
 
 @dataclass(frozen=True)
 class TopologyDefinition:
-    """A topology. ``name`` is its name in the inventory, or that of the machine whose variables define it.
+    """A topology's settings, as one task sees them.
 
-    ``variables``: what its templates see, with the last value of each setting. ``layers``: the places of the settings.
-    ``host``: None if the topology is not in the inventory. If it is there only as data, a host that stands for it.
-    ``misplaced``: the places whose settings the topology does not take.
+    ``name``: the topology's name in the inventory, or the name of the machine whose variables define it.
+    ``variables``: the variables for its templates, including the final value of each setting.
+    ``layers``: the places that give settings. ``misplaced``: other places with settings, which are refused.
+    ``host``: the topology's host, a stand-in if the inventory has the topology only as data, or else None.
     """
 
     caller: Caller
@@ -49,7 +50,7 @@ class TopologyDefinition:
         host: Host | None = None,
         misplaced: Sequence[Layer] = (),
     ) -> TopologyDefinition:
-        """Return the topology whose settings are those of the layers, whatever the variables have."""
+        """Build a topology that takes its settings only from ``layers``. Settings among ``variables`` are dropped."""
         values = {key: one for key, one in variables.items() if key not in SETTINGS}
         settings = ({key: layer.values[key] for key in SETTINGS.intersection(layer.values)} for layer in layers)
         values |= reduce(combine_vars, filter(None, settings), {})  # as ``hash_behaviour`` says

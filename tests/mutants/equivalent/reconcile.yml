@@ -217,8 +217,8 @@
   reason: Timing only. Polls only start a round early.
 - file: _reconcile/machines.py
   function: find_machines
-  original: 'if not all(match_machines(members, identities).values()):'
-  mutated: 'if True:'
+  original: 'if resolves_machines and not all(match_machines(members, identities).values()):'
+  mutated: 'if resolves_machines and True:'
   reason: Timing only. The addresses of the inventory's hosts are resolved although no match needs them.
 - file: _reconcile/machines.py
   function: find_machines
