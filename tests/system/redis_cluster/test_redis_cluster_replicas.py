@@ -3,8 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The driver ``redis_cluster`` on real servers: which replicas count, and when one may take over from its primary."""
 
+import os
 import re
+import signal
 import threading
+from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
@@ -219,6 +222,37 @@ def test_restarted_replica_with_its_own_shard_is_advised_as_an_older_copy() -> N
         assert refusals(result) == {dead.name: "last_copy"}
 
 
+def test_no_failover_to_a_replica_before_its_append_only_file_exists() -> None:
+    with redis_cluster(keys=300) as cluster:
+        primary, replica = cluster[0], cluster[3]
+
+        def why_not() -> str:
+            return why_not_safe_to_stop(cluster.status(), primary)
+
+        def kill_rewrite() -> None:
+            children = Path(f"/proc/{replica.process.pid}/task/{replica.process.pid}/children")
+            wait_until(children.read_text, 30, "the rewrite")
+            os.kill(int(children.read_text()), signal.SIGKILL)
+            wait_until(lambda: "rewrite_status:err" in str(replica.call("INFO", "persistence")), 30, "its failure")
+
+        primary.configure(appendonly="yes")
+        replica.configure(rdb_key_save_delay=500_000, appendonly="yes")
+        assert "when it has finished rewriting" in why_not()
+        assert cluster.status()["verdict"] == "whole"
+        kill_rewrite()
+        with pytest.raises(RoundError, match="has failed to create its append-only file"):
+            maintenance(cluster, primary, True, wait=0)
+        wait_until(lambda: replica.number("aof_rewrite_in_progress"), 30, "the next attempt")
+        replica.configure(rdb_key_save_delay=0)
+        kill_rewrite()
+        wait_until(lambda: why_not() == "", 30, "the append-only file")
+
+        replica.configure(rdb_key_save_delay=500_000)
+        replica.call("BGREWRITEAOF")
+        kill_rewrite()
+        assert why_not() == "", "a later rewrite leaves the file whole"
+
+
 def test_replica_that_could_not_serve_its_shard_does_not_count() -> None:
     with redis_cluster(keys=0) as cluster:
         cluster.fill(3000, size=5000)
@@ -249,7 +283,7 @@ def test_replica_that_could_not_serve_its_shard_does_not_count() -> None:
         with pytest.raises(RoundError, match=f"saves less to disk.*add persistence:{replica.name} to"):
             maintenance(cluster, primary, True, wait=0)
         replica.configure(appendonly="yes")
-        assert why_not_safe_to_stop(cluster.status(), primary) == ""
+        wait_until(lambda: why_not_safe_to_stop(cluster.status(), primary) == "", 30, "the append-only file")
         for node, points in ((primary, "600 1"), (replica, "3600 1")):
             node.configure(appendonly="no", save=points)
         assert "saves less to disk" in why_not_safe_to_stop(cluster.status(), primary)

@@ -14,7 +14,7 @@ from .divided_slots import describe_stray_keys
 from .health import describe_link_fault, describe_open_slots
 from .layout import Layout, get_layout
 from .misdirected import find_misdirected_replicas, why_reconnect_would_lose_keys
-from .proofs import Doubt, doubt_failover, doubt_min_replicas, doubt_stray_keys
+from .proofs import Doubt, doubt_failover, doubt_min_replicas, doubt_stray_keys, why_failover_must_wait
 from .replies import BEHIND
 from .server import describe_missing_users
 from .shards import describe_slots
@@ -88,6 +88,7 @@ def _joint_risks(layout: Layout, owners: Set[str], names: Set[str]) -> Iterator[
             continue
         if primary != owner:
             yield from (replace(risk, is_lasting=True) for risk in _failover_risks(layout, owner, primary))
+            yield from _rewrite_risks(layout, owner, primary)
         staying = {owner, *layout.synced_replicas_of_primary(owner)} - names - {primary}
         for risk in _min_replicas_risks(layout, " and ".join(sorted(shard & names)), primary, len(staying)):
             yield replace(risk, is_lasting=len(shard - names) <= layout.servers[primary].min_replicas)
@@ -97,6 +98,7 @@ def _primary_risks(layout: Layout, name: str) -> Iterator[StopRisk]:
     server, heir, synced = layout.servers[name], layout.members[name].heir, layout.synced_replicas_of_primary(name)
     if heir:
         yield from _failover_risks(layout, name, heir)
+        yield from _rewrite_risks(layout, name, heir)
         yield from _min_replicas_risks(layout, name, heir, len(synced) - 1)
         return
     for replica in layout.replicas_of_primary(name):
@@ -139,6 +141,11 @@ def _failover_risks(layout: Layout, name: str, heir: str) -> Iterator[StopRisk]:
     if missing_users := describe_missing_users(layout.servers[heir], layout.servers[name]):
         yield StopRisk.of(name, missing_users, Reason.DATA)
     yield from _unproven_risks(name, doubt_failover(layout.servers[heir], layout.servers[name]))
+
+
+def _rewrite_risks(layout: Layout, name: str, heir: str) -> Iterator[StopRisk]:
+    if why := why_failover_must_wait(layout.servers[heir], layout.servers[name]):
+        yield StopRisk.of(name, why, Reason.CHANGING)
 
 
 def _unproven_risks(name: str, doubts: Iterator[Doubt]) -> Iterator[StopRisk]:

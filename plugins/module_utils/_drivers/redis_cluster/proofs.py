@@ -40,7 +40,10 @@ def refuse_doubts(doubts: Iterable[Doubt], accept_loss: Sequence[str]) -> Refusa
 
 def doubt_failover(heir: Server, primary: Server) -> Iterator[Doubt]:
     yield from _doubt_users(heir, primary)
-    if _may_save_less(heir, primary):
+    if _needs_unfinished_log(heir, primary) and heir.report.info.get("aof_last_bgrewrite_status") == "err":
+        cause = f"{heir.name} has failed to create its append-only file, so a crash after a failover could lose writes"
+        yield Doubt("persistence", heir, f"{cause}. Check its log and its disk. It retries by itself")
+    elif _may_save_less(heir, primary):
         cause = f"{heir.name} saves less to disk than {primary.name}, so a crash after a failover could lose the shard"
         remedy = f"Give {heir.name} the same appendonly, appendfsync and save"
         if heir.report.settings is None or primary.report.settings is None:
@@ -80,6 +83,17 @@ def doubt_libraries(node: Server, primary: Server) -> Iterator[Doubt]:
         cause = f"as a replica, {node.name} would lose any function library that {primary.name} lacks"
         remedy = f"Load its libraries on all primaries, or run {node.report.cli.admin_command('FUNCTION', 'FLUSH')}"
         yield Doubt("functions", node, f"{cause}. {'Allow +function|list' if own is None else remedy}")
+
+
+def why_failover_must_wait(heir: Server, primary: Server) -> str:
+    """Return why a failover is safe only in a moment, unless the rewrite has failed, which is a doubt."""
+    if _needs_unfinished_log(heir, primary) and heir.report.info.get("aof_last_bgrewrite_status") != "err":
+        return f"{heir.name} takes over from {primary.name} when it has finished rewriting its append-only file"
+    return ""
+
+
+def _needs_unfinished_log(heir: Server, primary: Server) -> bool:
+    return heir.may_lack_log and not primary.is_known_not_to_persist
 
 
 def _may_save_less(heir: Server, primary: Server) -> bool:

@@ -37,7 +37,7 @@ from .placement import (
     has_too_few_slots,
     plan_successions,
 )
-from .proofs import doubt_libraries, doubt_min_replicas, refuse_doubts
+from .proofs import doubt_libraries, doubt_min_replicas, refuse_doubts, why_failover_must_wait
 from .repairs import (
     choose_member_to_call,
     connect_action,
@@ -570,8 +570,10 @@ def _is_running_owner(name: str, table: MemberTable) -> bool:
 def _why_primary_cannot_hand_over(name: str, shards: Layout) -> Refusal | None:
     heir = shards.members[name].heir
     if heir and heir in shards.desired:
-        problem = shards.why_heir_is_unfit(heir)
-        return Refusal(problem, Reason.DATA) if problem else None
+        if problem := shards.why_heir_is_unfit(heir):
+            return Refusal(problem, Reason.DATA)
+        wait = why_failover_must_wait(shards.servers[heir], shards.servers[name])
+        return Refusal(wait, Reason.CHANGING) if wait else None
     for replica in shards.listed_replicas(name):
         if shards.members[replica].is_synced:
             return Refusal(shards.why_replica_cannot_take_over(replica), Reason.DATA)

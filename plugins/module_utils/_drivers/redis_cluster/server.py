@@ -85,6 +85,16 @@ class Server(NamedTuple):
         return self.setting("save") == "" and not self.number("aof_enabled")
 
     @property
+    def may_lack_log(self) -> bool:
+        """Whether the append-only file is on, but may not exist yet.
+
+        The file begins with a rewrite, also after each full copy from a primary. INFO shows that rewrite like any
+        other. Only a first rewrite is scheduled again when it has failed.
+        """
+        is_rewriting = self.number("aof_rewrite_in_progress") or self.number("aof_rewrite_scheduled")
+        return bool(self.number("aof_enabled") and is_rewriting)
+
+    @property
     def is_valkey(self) -> bool:
         return "valkey_version" in self.report.info
 

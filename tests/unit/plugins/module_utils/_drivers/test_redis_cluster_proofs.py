@@ -68,6 +68,11 @@ def log(fsync):
     return {"info": AOF, "settings": {"appendfsync": fsync}}
 
 
+def rewrite(status, field="", **others):
+    info = {**AOF, "aof_last_bgrewrite_status": status, f"aof_rewrite_{field}": "1", **others}
+    return {**log("everysec"), "info": info}
+
+
 def entries(text):
     """Turn "kind:1" into the entry for node 1."""
     return [f"{word[:-1]}{name(int(word[-1]))}" for word in text.split()]
@@ -82,6 +87,13 @@ def server(number, **fields):
     [
         pytest.param({1: SAVES}, 1, "persistence:4", id="the heir saves nothing"),
         pytest.param({1: SAVES}, 4, "", id="that replica may stop"),
+        pytest.param({1: SAVES, 4: rewrite("err", "scheduled")}, 1, "persistence:4", id="its first rewrite failed"),
+        pytest.param({1: SAVES, 4: rewrite("err", "in_progress")}, 1, "persistence:4", id="it tries again"),
+        pytest.param({1: SAVES, 4: rewrite("err")}, 1, "", id="a later rewrite failed, and the file is whole"),
+        pytest.param({1: SAVES, 4: rewrite("ok", "in_progress")}, 1, None, id="a rewrite is awaited"),
+        pytest.param({1: saves(""), 4: rewrite("err", "scheduled")}, 1, "", id="the primary has no file either"),
+        pytest.param({1: saves(""), 4: rewrite("ok", "scheduled")}, 1, "", id="no file is awaited"),
+        pytest.param({1: SAVES, 4: {**rewrite("ok", "scheduled", aof_enabled="0"), **SAVES}}, 1, "", id="BGREWRITEAOF"),
         pytest.param({1: SAVES, 4: SAVES}, 1, "", id="both save"),
         pytest.param({4: SAVES}, 1, "", id="only the heir saves"),
         pytest.param({1: log("no"), 4: SAVES}, 1, "persistence:4", id="the heir has only snapshots"),
