@@ -12,6 +12,7 @@ _VOTING = ("_rules/test_voting.py", "_rules/test_base.py")
 _LINKS = (
     "_rules/test_base.py",
     "_rules/test_links.py",
+    "_rules/test_custom_connect.py",
     "_planner/test_connect.py",
     "_planner/test_join.py",
     "_planner/test_returned_and_silent.py",

@@ -316,6 +316,33 @@ def test_custom_connect_and_disconnect_functions_are_called_per_pair_of_nodes() 
         assert {pruned["node"] for pruned in result["pruned"]} == {nodes[2].name}
 
 
+_ERASING_JOIN = """
+    Forms = fun(Text) -> {ok, Tokens, _} = erl_scan:string(Text), {ok, Form} = erl_parse:parse_form(Tokens), Form end,
+    {ok, chat, Code} = compile:forms(lists:map(Forms, [
+        "-module(chat).",
+        "-export([add/1, join/1]).",
+        "add(New) -> rpc:call(New, chat, join, [node()]).",
+        "join(Member) -> persistent_term:erase(data), net_kernel:connect_node(Member)."
+    ])),
+    code:load_binary(chat, "chat", Code)
+"""
+
+
+@pytest.mark.parametrize("members", [[1], [1, 3]], ids=["one member", "two members"])
+def test_wrapper_that_the_manual_advises_erases_no_member(members) -> None:
+    with beams(4, connect_all=False) as nodes:
+        old = [nodes[index] for index in members]
+        wait_until(lambda: int(old[0].eval("element(1, statistics(wall_clock))")) > 2000, 10, "an uptime")
+        for node in nodes:
+            if node not in old:
+                node.restart()
+            node.eval(" ".join(_ERASING_JOIN.split()))
+            node.eval("persistent_term:put(data, kept)")
+        old[0].connect(*old[1:])
+        assert heal(nodes, connect=["chat", "add", []])["converged"]
+        assert [node for node in nodes if node.eval("persistent_term:get(data, lost)") == "kept"] == old
+
+
 def test_missing_custom_function_is_reported_with_name_and_arity() -> None:
     with beams(2) as nodes:
         result = heal(nodes, connect=["chat", "join", ["a"]])

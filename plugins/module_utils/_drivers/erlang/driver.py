@@ -16,7 +16,7 @@ from ..._model.options import CALLS, Topology
 from ..._model.plan import PRUNE, Action, Stage
 from ..._rules.base import Rules
 from ..._rules.links.exclusive import LeaveAndRejoinMeshRules
-from ..._rules.links.pairwise import ConnectEveryPairRules
+from ..._rules.links.pairwise import ConnectEveryPairRules, ConnectFromMembersRules
 from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import OutcomeCallback
 from ..common.beam.driver import BeamDriver
@@ -56,8 +56,10 @@ class ErlangDriver(BeamDriver):
 
     @property
     def _rules_class_for_kernel_settings(self) -> type[Rules]:
+        if "connect" not in self._by_link:
+            return ConnectFromMembersRules
         # Members that do not connect automatically would lose their existing links in a rejoin, so link them in pairs.
-        if not self._mesh.global_mesh or self._mesh.by_hand or "connect" not in self._by_link:
+        if not self._mesh.global_mesh or self._mesh.by_hand:
             return ConnectEveryPairRules
         return LeaveAndRejoinMeshRules if self._mesh.exclusive else AutoConnectMeshRules
 

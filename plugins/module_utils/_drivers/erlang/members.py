@@ -72,7 +72,7 @@ class ErlangMembers(BeamMembers):
         self.logged_in: set[str] = set()
         self._boot_timer: asyncio.TimerHandle | None = None
         self._earlier_failures: Mapping[str, Unreachable] = {}
-        self._has_own_links = list_nodes is None
+        self._has_own_links, self._has_own_connect = list_nodes is None, topology.connect is None
         self._uptimes: Mapping[str, float] = {}
         self._retries: NodeRetries | None = None
         self._may_skip = False
@@ -104,8 +104,10 @@ class ErlangMembers(BeamMembers):
         unread = observation.members.intersection(observation.unreachable) - self._desired.keys()
         if unread:  # such a node probably runs the same libraries as its peers
             views = await self._with_fragile_libraries(views)
+        if retry_unreachable and not self._has_own_connect and _lacks_links(observation):
+            self._uptimes = await self._read_uptimes(list(views))  # they show which nodes are new
         if self._has_own_links and self.mesh.global_mesh and _lacks_links(observation):
-            if retry_unreachable and any(view.peers for view in views.values()):
+            if self._has_own_connect and retry_unreachable and any(view.peers for view in views.values()):
                 self._uptimes = await self._read_uptimes(list(views))
             views = await self.pings.check_links(views)
             silent = frozenset(self.pings.silent)

@@ -11,6 +11,7 @@ from functools import partial
 from itertools import repeat
 
 from ..._model.findings import Code
+from ..._model.graph import find_connected_groups
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
@@ -29,16 +30,55 @@ class ConnectEveryPairRules(Rules):
         if not observation.silent_members:  # links cannot synchronise until such a member returns or is dropped
             yield from self._refuse_connects_while_syncing(wanted, observation)
         answering = sorted(wanted & frozenset(observation.views))
-        yield from connect_pairs(answering, observation.views)
+        callers = self._select_callers(answering, observation)
+        yield from self._connect_answering(answering, callers, observation)
         for node in sorted(wanted - frozenset(observation.views)):
             if not answering:
                 yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
-            observers = [name for name in answering if node not in observation.views[name].connected_peers]
+            observers = [name for name in callers if node not in observation.views[name].connected_peers]
             yield from plan_connects_for_unreachable_node(node, observers, observation)
+
+    def _select_callers(self, answering: Sequence[str], observation: Observation) -> Sequence[str]:
+        return answering
+
+    def _connect_answering(
+        self, answering: Sequence[str], callers: Sequence[str], observation: Observation
+    ) -> Iterator[Action]:
+        return connect_pairs(answering, observation.views)
 
     def _predict_automatic_links(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the members' links unchanged, because in a pairwise mesh members never add links by themselves."""
         return views
+
+
+class ConnectFromMembersRules(ConnectEveryPairRules):
+    """For a user's function ``connect``, which runs on an existing member, and may erase the node that it adds.
+
+    Two new nodes are linked in a later round, when one of them is a member.
+    """
+
+    def _select_callers(self, answering: Sequence[str], observation: Observation) -> Sequence[str]:
+        """Return the nodes of the largest island, oldest first. Of equal islands, the oldest one is the cluster."""
+        views, uptimes, wanted = observation.views, observation.uptimes, frozenset(answering)
+
+        def rank(name: str) -> tuple[float, int, str]:
+            return -uptimes.get(name, 0.0), -len(views[name].connected_peers), name
+
+        # A member that is unlisted or does not respond still shows which island is the cluster.
+        islands = [one for one in find_connected_groups(views, observation.members) if not wanted.isdisjoint(one)]
+        main = min(islands, key=lambda one: (-len(one), min(map(rank, wanted.intersection(one)))), default=())
+        return sorted(wanted.intersection(main), key=rank)
+
+    def _connect_answering(
+        self, answering: Sequence[str], callers: Sequence[str], observation: Observation
+    ) -> Iterator[Action]:
+        views, later = observation.views, set(answering)
+        for name in callers:
+            later.remove(name)
+            yield from _build_connect_actions(sorted(later - views[name].connected_peers), name, views[name])
+            for one in sorted(later & views[name].connected_peers):
+                if name not in views[one].connected_peers:  # it may have lost its data, and must not make the call
+                    yield Action(CONNECT, one, Reason.MISSING, name, detail=f"it does not list {name}")
 
 
 def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Action]:

@@ -1,0 +1,11 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+bugfixes:
+  - >-
+    erlang driver - a custom ``connect`` is now always called on an existing member, with the new node as its argument. It was called on
+    either end, so a function that erases the joining node could erase members.
+  - >-
+    redis_cluster driver - a failover waits while the replica rewrites its append-only file, and is refused if the replica has failed to
+    create that file.
