@@ -159,7 +159,7 @@ from collections.abc import Callable, Mapping, MutableMapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from ansible import context
 from ansible.errors import AnsibleError, AnsibleParserError, AnsibleUndefinedVariable
@@ -211,6 +211,7 @@ from ..plugin_utils._inventory.source_options import (
     without_secrets,
 )
 from ..plugin_utils._inventory.undo import Undo
+from ..plugin_utils._inventory.unread_files import find_unread_files, name_stand_in
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host_vars, keep_topologies
 lazy from ..plugin_utils._inventory.named_hosts import NamedHosts  # most runs add no node
 
@@ -227,6 +228,8 @@ _LOCAL_TMP_OF_SCHEDULE = trust_as_template(
 
 It is a variable of the group ``all``, because the implicit localhost is in no other group.
 """
+_SEARCHED: WeakSet[Any] = WeakSet()
+"""The inventories whose sources have been searched for unread cluster files."""
 _FILES_BY_INVENTORY: MutableMapping[Any, dict[str, dict[str, str]]] = WeakKeyDictionary()
 """For each inventory, the files that define each topology. It is global because a plugin instance reads only one file.
 """
@@ -257,11 +260,23 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._path, self._problems = path, InventoryProblems(path)
         self._others = OtherInventories(self.inventory, loader, path)
         self._variables: dict[str, Mapping[str, Any]] = {}
+        unread = {}
         try:
             self._read_cluster_file(path, cache)
         except (PluginError, AnsibleError) as error:
-            self._problems.add_error(self._problems.format_with_location(error))
+            self._problems.add_error(problem := self._problems.format_with_location(error))
+            unread = {} if self._variables else {path: problem}
+        if self._others.cluster_files and needs_topology_hosts():
+            self._add_stand_ins(unread)
         self._problems.print_errors()
+
+    def _add_stand_ins(self, unread: Mapping[str, str]) -> None:
+        """Make the collection's playbooks fail for each unread cluster file, and still work on the other files."""
+        if self.inventory not in _SEARCHED:
+            _SEARCHED.add(self.inventory)
+            unread = {**unread, **dict(find_unread_files(self.loader, self._others.cluster_files))}
+        for path, problem in unread.items():
+            Placement(self.inventory, self._others, path).add_host(name_stand_in(path), invalid_topology_vars(problem))
 
     def _read_cluster_file(self, path: str, cache: bool) -> None:
         text = self.loader.get_text_file_contents(path).rstrip()  # as the lookup ``file`` returns it

@@ -28,12 +28,14 @@ class OtherInventories:
     """The inventories beside the cluster file at ``path``. None is read before a caller needs it.
 
     ``files``: all sources of this run that are not cluster files. ``later_files``: those that Ansible has yet to read.
+    ``cluster_files``: the other cluster files.
     """
 
     def __init__(self, inventory: Any, loader: Any, path: str) -> None:
         self._inventory, self._loader, self._path = inventory, loader, os.path.abspath(path)
         sources = [file for source in context.CLIARGS.get("inventory") or () for file in _list_files(str(source))]
         self.files = [one for one in dict.fromkeys(sources) if not is_cluster_file(one)]
+        self.cluster_files = [one for one in dict.fromkeys(sources) if one not in (self._path, *self.files)]
         later = sources[sources.index(self._path) :] if self._path in sources else []
         self.later_files = [one for one in later if one in self.files]
         self._variable_files: dict[tuple[bool, str], list[Mapping[str, Any]]] = {}

@@ -26,6 +26,8 @@ def is_cluster_file(path: str) -> bool:
     if text.startswith("$ANSIBLE_VAULT"):
         return stem.endswith("cluster")
     content = parse_inventory_text(text) if PLUGIN in text else None
+    if content is None:  # the file may have a YAML error
+        return f"\nplugin: {PLUGIN}\n" in f"\n{text}\n"
     return isinstance(content, dict) and content.get("plugin") == PLUGIN
 
 

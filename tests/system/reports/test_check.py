@@ -151,3 +151,29 @@ def test_fail_on_option_changes_the_exit_code_but_not_the_verdict(ansible, tmp_p
     table = next(number for number, line in enumerate(lines) if line.startswith("TOPOLOGY"))
     assert [line.split()[1] for line in lines[table + 1 : table + 3]] == ["split", "split"]
     assert "  chat: fail_on: the verdict is split" in lines
+
+
+_OURS = "plugin: selfheal.cluster.nodes\n"
+_TOPOLOGY = "topologies: {shop: {strategy: static, config: {nodes: []}}}\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "cause"),
+    [
+        ("a.cluster.yml", f"{_OURS}topologies: [", "cannot be read: YAML parsing failed"),
+        ("z shop.yml", f"{_OURS}topologies: [", "cannot be read: YAML parsing failed"),
+        ("z.cluster.yml", "$ANSIBLE_VAULT;1.1;AES256\n3030\n", "cannot be read"),
+        ("z.cluster.yml", _TOPOLOGY, "lacks the line 'plugin: selfheal.cluster.nodes'"),
+        ("a.cluster.yml", f"{_OURS}{_TOPOLOGY.replace('topologies', 'topology')}", "topology"),
+        ("hosts.cluster.yml", "topologies: {vars: {team: ops}}\n", ""),
+    ],
+    ids=["YAML", "YAML under another name", "Vault", "no plugin", "a misspelt key", "an ordinary inventory"],
+)
+def test_cluster_file_that_was_not_read_fails_the_check_of_the_others(ansible, tmp_path, topologies, name, text, cause):
+    (tmp_path / "inventory").mkdir()
+    write(tmp_path / "inventory", {"chat": topologies["chat"]})
+    (tmp_path / "inventory" / name).write_text(text)
+    run = ansible.playbook(CHECK, "-i", str(tmp_path / "inventory"))
+    assert (run.code, "chat: whole" in run.stdout) == (4 if cause else 0, True), run.output
+    lines = [line for line in run.stdout.splitlines() if line.startswith("topologies.") and ": run failed" in line]
+    assert [cause in line and name in line for line in lines] == [True] * bool(cause), run.output
