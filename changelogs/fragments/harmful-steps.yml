@@ -2,7 +2,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
+breaking_changes:
+  - >-
+    maintenance, rolling - refuse to stop a node that runs CouchDB, because nodes without volumes lost most documents. If each node has
+    a lasting volume, add ``unchecked:*`` to ``policy.accept_loss``.
 bugfixes:
+  - >-
+    check, converge, status - fail if one of several cluster files cannot be read. They still work on the other files.
   - >-
     erlang driver - a custom ``connect`` is now always called on an existing member, with the new node as its argument. It was called on
     either end, so a function that erases the joining node could erase members.

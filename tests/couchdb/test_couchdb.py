@@ -13,6 +13,8 @@ from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
+
 from tests.harness.erlang.beam import NO_BUSY_WAITING, start_nodes
 from tests.harness.erlang.clusters import run_once, topology
 from tests.harness.loopback import free_port
@@ -74,6 +76,11 @@ def run(servers, **options):
     return run_once(topology([one.name for one in servers], servers[0].port, policy, **options))
 
 
+def may_stop(servers, **policy):
+    wanted = topology([one.name for one in servers], servers[0].port, {"scope": ["couchdb@*"], **policy})
+    return inspect_cluster(wanted).values["ok_to_stop"][servers[0].name]
+
+
 def faults(result):
     return [one["message"] for one in result["findings"] if one["code"] == "cluster_fault"]
 
@@ -106,6 +113,10 @@ def test_member_list_that_differs_from_the_source_is_reported_until_the_advice_i
         revision = first.send("PUT", entry, "{}")["rev"]
         wait_whole(servers)
         wait_until(lambda: new.send("GET", "/orders/one").get("total") == 7, 120, "the database on the new server")
+
+        (reason,) = may_stop(servers)["reasons"]
+        assert (reason["reason"], "lasting volume" in reason["detail"]) == ("last_copy", True)
+        assert may_stop(servers, **json.loads(reason["detail"].split("'")[-2])["topology_policy"])["ok"]
 
         result = run(members)
         assert (result["changed"], [one["reason"] for one in result["refused"]]) == (False, ["other_membership"])

@@ -21,6 +21,7 @@ class EmbeddedDatabase(NamedTuple):
     ``allows_connects``: whether linking two nodes is harmless to the system.
     The ``to_*`` fields hold advice for messages: how to remove a member, link a node, configure a topology whose links
     do not show the system's health, end a partition, and add a node to the system's member list.
+    ``to_stop``: advice on stopping a member, if a stop can lose data although the member returns.
     """
 
     name: str
@@ -30,6 +31,7 @@ class EmbeddedDatabase(NamedTuple):
     to_configure: str
     to_heal: str = ""
     to_add: str = ""
+    to_stop: str = ""
 
 
 class EmbeddedDatabaseReport(NamedTuple):

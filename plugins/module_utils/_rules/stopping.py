@@ -202,15 +202,14 @@ class StopRules:
         return replace(risk, cause=f"{risk.cause}. To accept that, {advice}", code=Reason.LAST_COPY)
 
     def _unchecked_system_risks(self, names: Set[str]) -> Iterator[StopRisk]:
-        """Yield a risk for each node of a mesh that runs a data system. It is a refusal if a driver could check it."""
+        """Yield a risk for each node of a mesh that runs a data system. It is a refusal if data can be lost."""
         for name in natural_sorted(names & self._observation.views.keys()) if not self._table else ():
             report = self._observation.views[name].table
             if report and not report.is_local:
                 system = report.system
                 fact = f"{name} runs {system.name}, but this topology's driver does not check its quorum and replicas"
-                if system.to_configure:
-                    advice = f"To have them checked, {system.to_configure}"
-                    yield StopRisk.of(name, f"{fact}. {advice}", loses=(f"unchecked:{name}",))
+                if system.to_stop:
+                    yield StopRisk.of(name, f"{fact}. {system.to_stop}", loses=(f"unchecked:{name}",))
                 else:
                     yield StopRisk.of(name, fact)
 

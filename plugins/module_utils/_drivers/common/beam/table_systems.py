@@ -26,6 +26,7 @@ RABBITMQ = EmbeddedDatabase(
     to_connect=f"if the node is new, use driver rabbitmq to join it; if it is a partitioned member, {_RESTART}",
     to_configure="set driver: rabbitmq; until then, this cluster is only monitored and never changed",
     to_heal=_RESTART,
+    to_stop="To have them checked, set driver: rabbitmq",
 )
 MNESIA = EmbeddedDatabase(
     "Mnesia",
@@ -63,5 +64,9 @@ COUCHDB = EmbeddedDatabase(
     to_add=(
         "A join makes one of two databases with the same name unreadable, so first check with GET /_all_dbs that one "
         "side has none. Then send PUT /_node/_local/_nodes/NODE with the body {} to the other side, for each empty node"
+    ),
+    to_stop=(
+        "A node without a lasting volume returns empty, and the next stop can then delete the last copy of a shard. "
+        "Check that each node keeps its data directory"
     ),
 )

@@ -374,10 +374,10 @@ def test_refused_stop_prints_the_variables_that_accept_its_loss(loses: tuple[str
 @pytest.mark.parametrize(
     ("is_local", "accepted", "codes"), [(False, (), ["last_copy"]), (False, ("unchecked:a",), []), (True, (), [])]
 )
-def test_node_of_a_mesh_may_not_stop_unchecked_if_its_system_has_a_driver(
+def test_node_of_a_mesh_may_not_stop_unchecked_if_that_can_lose_data(
     is_local: bool, accepted: tuple[str, ...], codes: list[str]
 ) -> None:
-    report = EmbeddedDatabaseReport(EmbeddedDatabase("RabbitMQ", False, "", "", "set the driver"), is_local=is_local)
+    report = EmbeddedDatabaseReport(EmbeddedDatabase("RabbitMQ", False, "", "", "", to_stop="check"), is_local=is_local)
     assert reasons(rules(with_view(FULL_MESH, "a", table=report), accept_loss=accepted)).get("a", []) == codes
 
 
