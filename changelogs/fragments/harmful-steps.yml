@@ -13,5 +13,8 @@ bugfixes:
     erlang driver - a custom ``connect`` is now always called on an existing member, with the new node as its argument. It was called on
     either end, so a function that erases the joining node could erase members.
   - >-
+    kubernetes strategy - a member of etcd, RabbitMQ, Redis or another member table stays while its pod is Pending, so that it can return
+    with its volume. ``converge_remove`` still removes it.
+  - >-
     redis_cluster driver - a failover waits while the replica rewrites its append-only file, and is refused if the replica has failed to
     create that file.

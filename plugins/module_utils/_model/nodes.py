@@ -124,6 +124,7 @@ class Discovery:
     ``answers``: the raw answers of a source that may be cached, such as DNS.
     ``still_running``: nodes that the source omits but that a second query (the cross-check) finds running. That query
     is made only when a removal is being confirmed.
+    ``pending_pods``: the selected pods that are not listed because they have no address yet, as ``namespace/name``.
     ``samples``: whether the nodes were merged from several answers that each listed only some of them.
     ``is_generated``: whether no person writes the list, which may therefore change without an edit.
     ``notes``: messages for users that do not make the discovery partial.
@@ -138,6 +139,7 @@ class Discovery:
     ttl: float | None = None
     answers: tuple[DnsAnswerMetadata, ...] = ()
     still_running: frozenset[str] = frozenset()
+    pending_pods: frozenset[str] = frozenset()
     samples: bool = False
     notes: tuple[str, ...] = ()
     is_generated: bool = field(default=False, compare=False)

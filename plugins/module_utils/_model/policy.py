@@ -42,6 +42,7 @@ class AbsenceEvidence:
     ``claimed``: maps each node that another topology may list to the explanation for users.
     ``known``: maps member IDs to their names in the source.
     ``ran_on``: maps member IDs to the listed nodes on which earlier runs saw these members running.
+    ``pods``: maps member IDs to the pods in which these members ran, or to nothing if they ran elsewhere.
     ``old_side``: the former members that run apart, and that ``policy.handover_for`` links to the listed nodes.
     ``returned``: the running members that a run has disconnected, and that are back.
     ``never_listed``: the members that a schedule has seen running, and that its frozen list may simply not know.
@@ -69,6 +70,7 @@ class AbsenceEvidence:
     cached_for: float = 0.0
     once_listed: frozenset[str] = frozenset()
     aliases: Mapping[str, frozenset[str]] = frozendict()
+    pods: Mapping[str, str] = frozendict()
 
     def seconds_absent(self, name: str) -> float:
         """Return the node's seconds of absence from the source that count towards ``policy.absent_for``, or 0."""

@@ -35,6 +35,7 @@ OVERRIDABLE_REFUSALS = (
     Reason.NO_MEMORY,
     Reason.NOT_YET,
     Reason.PRUNE_OFF,
+    Reason.STILL_RUNNING,
     Reason.TOO_FEW_DESIRED,
     Reason.UNPLACED,
 )
@@ -80,6 +81,7 @@ def prune_actions(
             or _refuse_if_absence_unproven(
                 observation.name_in_source(name, absence.known), name, discovery, policy, absence
             )
+            or _refuse_if_pod_exists(name, discovery, observation, policy, absence)
             or _refuse_if_back(name, observation, policy, rules, absence)
             or _refuse_if_cluster_state_forbids_prune(
                 name, discovery, observation, policy, rules, other_names, unmatched, aliases
@@ -249,14 +251,34 @@ def _refuse_if_absence_unproven(
             "may be outdated. To keep the member, list it and update the schedule. Otherwise approve its removal by "
             "name (converge_remove)",
         )
-    if listed_as in discovery.still_running:
+    return None
+
+
+def _refuse_if_pod_exists(
+    name: str, discovery: Discovery, observation: Observation, policy: Policy, absence: AbsenceEvidence
+) -> Action | None:
+    """Refuse the removal of a member whose pod runs or may still start. A table's member could not return."""
+    entry = observation.member_table.by_name.get(name) if observation.member_table else None
+    if entry and policy.remove is not None:
+        return None
+    if observation.name_in_source(name, absence.known) in discovery.still_running:
         return _refuse_prune(
             name,
             Reason.STILL_RUNNING,
             "the source does not list the member, but its pod is still running or starting. Pruning waits until the "
             "pod has stopped or is deleted",
         )
-    return None
+    if not entry or entry.lost or entry.state == RUNS:
+        return None
+    own = absence.pods.get(entry.id)
+    pending = discovery.pending_pods if own is None else discovery.pending_pods & {own}
+    if not pending:
+        return None
+    detail = (
+        f"the pod {min(pending)} has no address yet, and may start with this member's data. Pruning waits until the "
+        "pod has started or is deleted. If its data is gone, name the member in converge_remove"
+    )
+    return _refuse_prune(name, Reason.STILL_RUNNING, detail)
 
 
 def _refuse_if_back(

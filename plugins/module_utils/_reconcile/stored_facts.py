@@ -9,7 +9,7 @@ from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence
 from .._state.rules.cluster import with_known_fork
-from .._state.rules.nodes import find_once_listed, find_successors, find_unknown_to_schedule
+from .._state.rules.nodes import find_once_listed, find_pods, find_successors, find_unknown_to_schedule
 from .._state.safeguards.maintenance import is_abandoned
 from .._state.storage.clock import format_utc
 from .._state.topology_state import TopologyState
@@ -20,14 +20,16 @@ _ABANDONED = "A rolling restart has stopped here. Repair the member, and run rol
 def read_absence_evidence(state: TopologyState, discovery: Discovery, observation: Observation) -> AbsenceEvidence:
     """Return what the state knows about the members that the source omits."""
     store, stored, copies, now = state.store, state.store.state, state.copies, state.store.clock()
-    is_schedule = copies.copy.is_schedule
+    is_schedule, table = copies.copy.is_schedule, observation.member_table
     unknown = find_unknown_to_schedule(stored, discovery, observation, copies.are_written) if is_schedule else ()
     absence = replace(
         state.recorder.measure_absences(now.seconds),
         claimed=state.claims.found,
         known=stored.known_nodes.source_names,
         no_timers=store.problem if store.is_out_of_reach else state.why_temporary,
-        ran_on=find_successors(stored, discovery.nodes),
+        # Without failovers, a member is removed before its node can join again.
+        ran_on=find_successors(stored, discovery.nodes) if table and table.fails_over else {},
+        pods=find_pods(stored) if discovery.pending_pods else {},
         returned=state.evictions.find_returned(observation),
         never_listed=frozenset(unknown),
         once_listed=find_once_listed(stored, observation),

@@ -21,6 +21,8 @@ from .lists import shows_processes
 from .readings import ClusterReading, SourceReading
 from .timers import without_absences
 
+_POD = "pod "
+
 
 def with_records(state: State, changed: Mapping[str, KnownNode]) -> State:
     return replace(state, known_nodes=state.known_nodes.with_records(changed))
@@ -70,13 +72,12 @@ def record_source_names(state: State, reading: ClusterReading) -> State:
 
 
 def record_places(state: State, reading: ClusterReading) -> State:
-    """Record the listed node of each running member, to recognise a node that returns as a new member.
+    """Record the listed node of each running member, to recognise its pod, and a node that returns as a new member.
 
     Only a running member has reported its own ID. A dead member is matched to a listed node by address alone.
     """
     table, known = reading.observation.member_table, state.known_nodes
-    # Without failovers, a member is removed before its node can join again. An empty node lists no old member.
-    if not (table and table.fails_over and table.established):
+    if not (table and table.established):  # an empty node lists no old member
         return state
     places = {node.name: _identify_place(node) for node in reading.discovery.nodes}
     taken_over = {key: places[name] for key, name in reading.extras.replaced.items() if name in places}
@@ -94,10 +95,16 @@ def find_successors(state: State, nodes: Sequence[Node]) -> dict[str, str]:
     return {key: names[place] for key, place in ran_on.items() if place in names}
 
 
+def find_pods(state: State) -> dict[str, str]:
+    """Return the pod in which each member ran, by member ID. It is empty for a member that ran elsewhere."""
+    places = ((key, one.ran_on) for key, one in state.known_nodes.records.items() if one.ran_on)
+    return {key: place.removeprefix(_POD) if place.startswith(_POD) else "" for key, place in places}
+
+
 def _identify_place(node: Node) -> str:
     """Identify a node by its pod if it has one, because a pod's address and name in the source can change."""
     pod = pod_of_node(node)
-    return f"pod {pod}" if pod else node.name
+    return _POD + pod if pod else node.name
 
 
 def record_addresses(state: State, reading: ClusterReading) -> State:

@@ -36,6 +36,7 @@ def unite(sources: Sequence[Source], discoveries: Sequence[Discovery]) -> Discov
         ttl=min((one.ttl for one in found if one.ttl is not None), default=None),
         answers=tuple(answer for one in found for answer in one.answers),
         still_running=frozenset(name for one in found for name in one.still_running) - union.names,
+        pending_pods=frozenset(pod for one in found for pod in one.pending_pods),
         notes=tuple(dict.fromkeys(note for one in found for note in one.notes)),
         is_generated=any(one.is_generated for one in found),
         listings=listings,

@@ -69,7 +69,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         )
     if reasons:
         return Discovery.partial(nodes, reasons)
-    discovery = Discovery.complete(nodes)
+    pending = frozenset(pod for page_content in page_contents for pod in page_content.pending)
+    discovery = Discovery.complete(nodes).derive(pending_pods=pending)
     return (
         _cross_check_with_pods(reader, discovery, page_contents)
         if attempt and config["lookup"] != "pods"
@@ -79,7 +80,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 def _cross_check_with_pods(reader: ApiReader, discovery: Discovery, page_contents: Sequence[PageContent]) -> Discovery:
     try:
-        running, forbidden = unlisted_live_pods(
+        checked, forbidden = unlisted_live_pods(
             reader, naming_rules(reader.config), list(merge_services(page_contents)), discovery
         )
     except DiscoveryError as error:
@@ -90,7 +91,7 @@ def _cross_check_with_pods(reader: ApiReader, discovery: Discovery, page_content
         f"the Kubernetes account may not list services or pods in namespace {abbreviate_names(forbidden)}, so members "
         "are pruned without checking that their pods are gone. Grant the account the verb list on services and pods"
     )
-    return discovery.derive(still_running=running, notes=(skipped,) if forbidden else ())
+    return checked.derive(notes=(skipped,) if forbidden else ())
 
 
 def validate_kubernetes_names(config: Mapping[str, Any]) -> None:

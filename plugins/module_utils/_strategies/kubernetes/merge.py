@@ -65,6 +65,7 @@ class PageContent:
     """The endpoints and problems parsed from one page of a Kubernetes list response.
 
     ``services``: for each Service, by namespace and name, whether the page lists any IP address for it.
+    ``pending``: see ``Discovery.pending_pods``.
     ``problems``: for each error message, the Kubernetes objects to which it applies.
     """
 
@@ -73,6 +74,7 @@ class PageContent:
     nameless: list[UnnamedEndpoint] = field(default_factory=list)
     names: list[FqdnSlice] = field(default_factory=list)
     services: dict[tuple[str, str], bool] = field(default_factory=dict)
+    pending: list[str] = field(default_factory=list)
     problems: dict[str, list[str]] = field(default_factory=dict)
 
     def add_problem(self, what: str, where: str) -> None:

@@ -16,7 +16,15 @@ from ..._kubernetes.list_requests import ApiError, ListRequest, list_all_pages
 from ..._model.addresses import canonical_ip
 from ..._model.errors import ClusterError, DiscoveryError
 from ..._model.nodes import Discovery
-from .parse import GONE_PHASES, MALFORMED_OBJECT_ERRORS, NamingError, NodeNamingRules, describe_object, is_ready
+from .parse import (
+    GONE_PHASES,
+    MALFORMED_OBJECT_ERRORS,
+    NamingError,
+    NodeNamingRules,
+    awaits_address,
+    describe_object,
+    is_ready,
+)
 
 _FORBIDDEN = 403
 _MAX_SUGGESTIONS = 3
@@ -99,43 +107,49 @@ def read_pod_selector(reader: ApiReader, namespace: str, name: str) -> str:
 
 def unlisted_live_pods(
     reader: ApiReader, naming: NodeNamingRules, services: Sequence[tuple[str, str]], listed: Discovery
-) -> tuple[frozenset[str], list[str]]:
-    """Return the node names of live pods that belong to these Services but are missing from the discovery.
+) -> tuple[Discovery, list[str]]:
+    """Find the live pods that belong to these Services but are missing from the discovery.
 
     The EndpointSlice controller can remove running pods from the slices, for example when their Node object is gone.
 
     :param services: the namespace and name of each Service whose slices or Endpoints were listed.
-    :returns: the node names of unlisted live pods, and the namespaces in which RBAC forbids the requests. A live pod
-        matches the selector of one of the Services, is not terminating, and is running and ready. A pod that is still
-        waiting for an IP address also counts, if its node name does not depend on the address.
+    :returns: the discovery with ``still_running`` and ``pending_pods``, and the namespaces in which RBAC forbids the
+        requests. A live pod matches the selector of one of the Services, is not terminating, and is running and ready.
+        A pod that is still waiting for an IP address also counts, if its node name does not depend on the address.
     :raises DiscoveryError: a request failed for a reason other than RBAC.
     """
     names: set[str] = set()
+    pending: set[str] = set()
     forbidden = []
     for namespace in sorted({namespace for namespace, _name in services}):
         owners = [name for where, name in services if where == namespace]
         try:
             for service in reader.list_services(namespace, owners[0] if len(owners) == 1 else None):
                 if service.name in owners and service.selector:
-                    take = partial(_live_pod_node_names, naming.with_basename_from_labels(service.labels), service)
+                    rules = naming.with_basename_from_labels(service.labels)
+                    take = partial(_live_pod_node_names, rules, service, pending)
                     names.update(reader.list_pods(namespace, service.label_selector, take))
         except ApiError as error:
             if error.status != _FORBIDDEN:
                 raise
             forbidden.append(namespace)
-    return frozenset(names) - listed.names, forbidden
+    return listed.derive(still_running=frozenset(names) - listed.names, pending_pods=frozenset(pending)), forbidden
 
 
-def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterable[Any]) -> Iterator[str]:
+def _live_pod_node_names(
+    naming: NodeNamingRules, service: Service, pending: set[str], pods: Iterable[Any]
+) -> Iterator[str]:
     """Yield the node name of each live pod of a Service, using the same naming rules as for EndpointSlices.
 
     Pods that were already discovered are included, because a dual-stack pod may be discovered under one address but be
     a cluster member under the other.
 
+    :param pending: gets the pods that have no address yet.
     :raises DiscoveryError: a pod is malformed.
     """
     for pod in pods:
         try:
+            pending.update([describe_object(pod)] if awaits_address(pod) else ())
             metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
             addresses = _pod_addresses(status)
             waits = not (addresses or naming.needs_pod_ip(spec.get("hostname")) or status.get("phase") in GONE_PHASES)

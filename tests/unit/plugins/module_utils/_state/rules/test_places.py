@@ -11,7 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
     MemberTable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import find_successors
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import find_pods, find_successors
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 
@@ -35,10 +35,12 @@ def test_pod_is_recognised_at_a_new_address_and_another_pod_at_its_old_address_i
     moved, stranger = pod("cache-0", "10.0.0.2"), pod("cache-1", "10.0.0.1")
     assert find_successors(state, [moved, stranger]) == {"old": "10.0.0.2"}
     assert find_successors(state, [stranger]) == {}
+    state = observe(state, Discovery.complete([Node("vm"), Node("new")]), table({"1": "vm"}, {"old": "x", "2": "new"}))
+    assert find_pods(state) == {"old": "shop/cache-0", "1": ""}
 
 
-@pytest.mark.parametrize("seen", [table({}, {"old": "a"}), table({"old": "a"}, fails_over=False), table({"old": "b"})])
-def test_only_a_running_and_listed_member_of_a_cluster_with_failovers_is_stored(seen):
+@pytest.mark.parametrize("seen", [table({}, {"old": "a"}), table({"old": "b"})])
+def test_only_a_running_and_listed_member_is_stored(seen):
     assert find_successors(observe(State(), Discovery.complete([Node("a")]), seen), [Node("a"), Node("b")]) == {}
 
 
