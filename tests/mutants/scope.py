@@ -34,7 +34,7 @@ _COPIES = tuple(f"_state/copies/test_{name}.py" for name in ("copy_facts", "proj
 _STATE_RULES = (
     "_state/rules/test_*.py",
     "_state/safeguards/test_*absence*.py",
-    "_state/events/test_schedule_health.py",
+    "_state/safeguards/test_evictions.py",
     *_COPIES[:2],
 )
 _PATTERNS = {

@@ -80,6 +80,20 @@ def test_replaced_cluster_is_detected_by_its_cluster_id_or_its_members(known, se
     assert bool(mismatch(record(record(State(), known, is_read_only=True), seen), seen)) == is_new
 
 
+@pytest.mark.parametrize(
+    ("seen", "is_new"),
+    [
+        pytest.param(table("ab", missing=frozenset({"node-c"})), False, id="a minority is dropped"),
+        pytest.param(table("a", None, missing=frozenset({"node-b"})), True, id="a majority is dropped"),
+        pytest.param(table("a", None, missing=frozenset({"node-b"}), needs_leader=False), False, id="no leader"),
+        pytest.param(table("ad", established=False), True, id="not established"),
+        pytest.param(table("ad"), False, id="one of two members is known"),
+    ],
+)
+def test_cluster_without_an_id_may_lose_a_minority_of_its_members(seen, is_new):
+    assert bool(mismatch(record(State(), table("abc")), seen)) == is_new
+
+
 @pytest.mark.parametrize(("stage", "is_stored"), [(one, one in (Stage.FINAL, Stage.BEFORE_STOP)) for one in Stage])
 def test_identity_is_taken_only_from_an_observation_on_which_a_decision_rests(stage, is_stored):
     state = record(State(), table("abc", "one", revision=DataRevision("one", 5)), stage=stage)
