@@ -13,6 +13,46 @@
   original: now + min(_FIRST_DELAY * 2 ** min(attempts - 1, 16), _LONGEST_DELAY) if harm.mesh else None,
   mutated: now + min(_FIRST_DELAY * 2 ** min(attempts - 1, 15), _LONGEST_DELAY) if harm.mesh else None,
   reason: Any exponent from 6 on gives the longest delay. The limit only prevents an overflow.
+- file: _state/rules/forgetting.py
+  function: _find_ended_evictions
+  original: 'if not (evictions and observation.views):'
+  mutated: 'if not (True and observation.views):'
+  reason: Without evictions, none ends. The condition saves comparing the lists.
+- file: _state/rules/lists.py
+  function: record_list
+  original: 'lists = with_list_of_run(lists, new._replace(copies=(given.twins,)), True, True)'
+  mutated: 'lists = with_list_of_run(lists, new._replace(copies=(given.twins,)), False, True)'
+  reason: The list has just become the newest.
+- file: _state/rules/lists.py
+  function: find_missed
+  original: 'if state.node_lists[-1].names == given.names:'
+  mutated: 'if False:'
+  reason: The newest list is current at any revision. A read-only run has not even read that revision.
+- file: _state/rules/nodes.py
+  function: _find_joined_nodes
+  original: 'if observation.is_full_mesh:'
+  mutated: 'if False:'
+  reason: A full mesh is one island. The condition saves the search.
+- file: _state/rules/nodes.py
+  function: record_unknown_to_schedule
+  original: 'candidates = prune_candidates(discovery, observation, reading.run.policy) if found else ()'
+  mutated: 'candidates = prune_candidates(discovery, observation, reading.run.policy) if True else ()'
+  reason: An empty set stays empty. The condition saves finding the candidates.
+- file: _state/rules/nodes.py
+  function: select_never_listed
+  original: 'if not (names and any(are_written)):'
+  mutated: 'if not (True and any(are_written)):'
+  reason: Without names, the result is empty either way. The condition saves reading the lists.
+- file: _state/rules/nodes.py
+  function: select_never_listed
+  original: 'sources = zip(are_written, discovery.listings, strict=False)'
+  mutated: 'sources = zip(are_written, discovery.listings, strict=True)'
+  reason: Each source has a listing.
+- file: _state/rules/timers.py
+  function: record_poll
+  original: 'if discovery.status == FAILED:'
+  mutated: 'if False:'
+  reason: A failed discovery lists no node, so it changes no absence, and only a complete one proves any.
 - file: _state/copies/project_copies.py
   function:
     - ProjectCopies._name_copy_of

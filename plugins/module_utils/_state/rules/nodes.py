@@ -90,9 +90,8 @@ def record_places(state: State, reading: ClusterReading) -> State:
 
 def find_successors(state: State, nodes: Sequence[Node]) -> dict[str, str]:
     """Return the current name of the node on which each member ran, by member ID, if the source lists that node."""
-    ran_on = {key: one.ran_on for key, one in state.known_nodes.records.items() if one.ran_on}
-    names = {_identify_place(node): node.name for node in nodes} if ran_on else {}
-    return {key: names[place] for key, place in ran_on.items() if place in names}
+    names = {_identify_place(node): node.name for node in nodes}
+    return {key: names[one.ran_on] for key, one in state.known_nodes.records.items() if one.ran_on in names}
 
 
 def find_pods(state: State) -> dict[str, str]:
@@ -157,8 +156,8 @@ def record_unknown_to_schedule(state: State, reading: ClusterReading) -> State:
     found = find_unknown_to_schedule(state, discovery, observation, reading.own_list.are_written)
     candidates = prune_candidates(discovery, observation, reading.run.policy) if found else ()
     keys = frozenset(map(observation.member_key, found.intersection(candidates)))
-    stored = (key for key, one in known.records.items() if one.is_unknown_to_schedule)
-    changed = {key: known.get(key)._replace(is_unknown_to_schedule=key in keys) for key in keys.union(stored)}
+    stored = {key for key, one in known.records.items() if one.is_unknown_to_schedule}
+    changed = {key: known.get(key)._replace(is_unknown_to_schedule=key in keys) for key in keys ^ stored}
     return with_records(state, changed)
 
 

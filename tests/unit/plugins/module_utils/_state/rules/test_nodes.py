@@ -74,6 +74,16 @@ def test_member_keeps_its_name_in_the_source_until_another_server_has_it(listed,
     assert observe(state, listing(listed), table("ab", dead="c", c=third)).known_nodes.source_names.get("c") == expected
 
 
+def test_empty_node_does_not_end_the_names_of_the_old_members():
+    state = observe(observe(State(), listing("abc"), table("abc")), listing("ax"), table("x", established=False))
+    assert state.known_nodes.source_names == {one: one for one in "abcx"}
+    assert not find_once_listed(state, table("abc"))
+
+
+def test_driver_that_needs_addresses_may_have_read_no_table():
+    assert observe(State(), listing("ab"), Observation({}), needs_addresses=True) == State()
+
+
 @pytest.mark.parametrize("established", [True, False])
 @pytest.mark.parametrize(("member_id", "is_timed"), [("c", True), ("new", False)])
 def test_member_that_was_added_again_loses_its_timer_once(member_id, is_timed, established):

@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import find_pods, find_successors
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import Stage
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 
 from .readings import observe
@@ -61,6 +62,7 @@ def test_node_that_takes_over_in_a_maintenance_succeeds_all_earlier_members():
         listed = Discovery.complete([Node(node), Node("z")])
         return observe(state, listed, seen, stage=Stage.MAINTENANCE, replaced=replaced)
 
-    state = end_maintenance(State(), "b", table({"2": "b", "9": "z"}, {"1": "a"}), {"1": "b", "8": "unlisted"})
+    state = State(known_nodes=KnownNodes({"without a place": KnownNode("name")}))
+    state = end_maintenance(state, "b", table({"2": "b", "9": "z"}, {"1": "a"}), {"1": "b", "8": "unlisted"})
     state = end_maintenance(state, "c", table({"3": "c"}, {"1": "a", "2": "b", "9": "z"}), {"2": "c"})
     assert find_successors(state, [Node("c"), Node("z")]) == {**dict.fromkeys("123", "c"), "9": "z"}
