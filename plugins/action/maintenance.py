@@ -82,11 +82,15 @@ class ActionModule(ModuleAction):
         batch = hosts_in_step(self._task, variables, self._templar)
         # The other hosts of the play work on their own members.
         others = {*variables["ansible_play_hosts_all"]} - {variables["inventory_hostname"]}
+        progress = given.get("progress", describe_progress(self._key, () if self._task.run_once else others))
+        if topology and topology.host and isinstance(progress, Mapping):
+            inventories = [*map(str, variables.get("ansible_inventory_sources", ()))]
+            progress = {**progress, "cluster_file": topology.resolve("topology_file"), "inventories": inventories}
         return {
-            "progress": describe_progress(self._key, () if self._task.run_once else others),
             "holder": process_identity((ansible and ansible.pid) or os.getpid()),
             "machines": describe_machines([*hosts, *[node] * is_host], variables, self._templar),
             "batch": batch and [member_or_host(host) for host in batch],
             **given,
+            "progress": progress,
             **({"node": member_or_host(node)} if is_host else {}),
         }

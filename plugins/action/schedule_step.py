@@ -79,16 +79,21 @@ class ActionModule(ActionBase):
             return {}
         if step == "finish":
             is_present = self._resolve("schedule_state") == "present"
-            self._read_topologies(self._resolve("__schedule_found").get("project")).keep_record(is_present)
+            was_tried = is_present and self._resolve("__schedule_can_try")
+            tried = self._resolve("__schedule_trial_verdict")["tried"] if was_tried else {}
+            self._read_topologies(self._resolve("__schedule_found").get("project"), tried).keep_record(is_present)
             if is_present:
                 Display().display(f"{self._subject}: {data['text'].rstrip()}")
             return {}
         if step == "show_trial":
-            if outcome := parse_trial_output(data["output"]):
-                self._read_topologies(self._resolve("__schedule_project")).refuse_unseen_pauses(outcome.unpaused)
+            outcome = parse_trial_output(data["output"])
+            tried = dict(outcome.clusters) if outcome else {}
+            topologies = self._read_topologies(self._resolve("__schedule_project"), tried)
+            if outcome:
+                topologies.refuse_unseen_pauses(outcome.unpaused)
             result = _judge_trial_and_lists({**self._resolve("__schedule_trial_options"), **data})
             self._warn(result.pop("warnings"))
-            return result
+            return {**result, "tried": tried, "record": topologies.record._asdict()}
         return self._run_awx_step(step, data)
 
     def _check(self) -> None:
@@ -110,10 +115,12 @@ class ActionModule(ActionBase):
             topologies.refuse_unseen_pauses(None, self._resolve("schedule_backend") == "cron")
         return {"ignores_errors": bool(self._task.ignore_errors), "record": topologies.record._asdict(), **found}
 
-    def _read_topologies(self, project: Mapping[str, Any] | None) -> ScheduledTopologies:
+    def _read_topologies(
+        self, project: Mapping[str, Any] | None, tried: Mapping[str, Any] | None = None
+    ) -> ScheduledTopologies:
         inventories = [*map(str, self._resolve("__schedule_local_inventories"))]
         name, place = str(self._resolve("schedule_name")), str(self._resolve("__schedule_place"))
-        return ScheduledTopologies(name, place, inventories, project["topologies"] if project else ())
+        return ScheduledTopologies(name, place, inventories, project["topologies"] if project else (), tried or {})
 
     def _check_ignored_settings(self) -> None:
         def resolve(name: str) -> Any:

@@ -24,6 +24,8 @@ description:
   - The record of a maintenance is in the topology's state (O(memory)). Runs that use other state see only
     what the cluster itself shows. So in a play for the members, delegate a task that has its own O(strategy) to
     C(localhost).
+  - The module warns if an installed schedule of the cluster uses another state and is not paused. The playbook
+    C(rolling) refuses to stop a member then.
 extends_documentation_fragment:
   - selfheal.cluster.discovery
   - selfheal.cluster.membership
@@ -140,7 +142,7 @@ options:
     type: str
     choices: [running, stopped]
   progress:
-    description: Set by the collection to what the play has done.
+    description: Set by the collection to what the play has done, and to the files that it has read.
     type: dict
     default: {}
     version_added: 2.0.0
@@ -312,9 +314,11 @@ def run_module(request: CommandRequest) -> ModuleResult:
         params["expect_restart"],
         bool(params["progress"].get("changed")),
         params["progress"].get("run_ids", {}),
+        params["progress"].get("inventories", ()),
     )
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
-    state = open_state(topology, params["memory"])
+    state = open_state(topology, params["memory"], cluster_file=params["progress"].get("cluster_file"))
+    state.store.only_reads = None
     if state.store.problem:  # it may hold the record of another member
         remedy = f". {USE_STATE_OF_SCHEDULE}" if state.must_last else ""
         raise OptionError("memory", state.store.problem + remedy)

@@ -116,7 +116,6 @@ from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._state.safeguards.pause import describe_pause
 from ..module_utils._state.safeguards.pause_change import PauseChange
-from ..module_utils._state.storage import schedules
 from ..module_utils._state.storage.backend import StateError
 from ..module_utils._state.storage.clock import format_utc
 from ..module_utils._state.storage.records import Pause
@@ -158,7 +157,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
     runs = (
         f"the runs on every controller that use {location.rpartition('/')[0]}"
         if state.store.is_remote
-        else _describe_local_runs(os.path.dirname(location), change.schedules)
+        else _describe_local_runs(os.path.dirname(location), change)
     )
     outcome = f"is paused: {paused}" if paused else "is not paused"
     scheduled = state.store.state.scheduled
@@ -177,11 +176,11 @@ def run_module(request: CommandRequest) -> ModuleResult:
     return ModuleResult(values, [one.reason for one in state.findings if one.code != Code.STATE_NOT_SHARED])
 
 
-def _describe_local_runs(directory: str, notified: list[str]) -> str:
-    """Name the schedules that see a state directory's pause, or else the directory."""
-    names = [one for one in schedules.list_schedules() if directory in schedules.list_state_directories(one)]
-    if names or notified:
-        return " and ".join(map(schedules.describe_local_schedule, notified or names))
+def _describe_local_runs(directory: str, change: PauseChange) -> str:
+    """Name the cluster's schedules on this host, or else the state directory."""
+    doubt = " (if it manages this cluster)"
+    if reached := change.reached.values():
+        return " and ".join(one.subject + ("" if change.is_certain_to_reach(one) else doubt) for one in reached)
     return f"runs on {socket.gethostname()} that use the state directory {directory}"
 
 

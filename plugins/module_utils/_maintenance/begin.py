@@ -10,6 +10,7 @@ from .._model.findings import Code, Finding, Refusal, findings_with_code
 from .._model.names import abbreviate_names
 from .._model.reasons import Reason
 from .._rules.stopping import StopDecision
+from .._state.safeguards.unaware_schedules import find_unaware_schedules
 from .ownership import refuse_if_other_play_holds
 from .poll import ClusterPoll
 from .request import MaintenanceRequest
@@ -35,6 +36,7 @@ class Beginning:
     async def run(self, poll: ClusterPoll, members: Selection) -> None:
         """Wait until the members can stop safely, record the maintenance, hand over their work, and check again."""
         session, request, outcome = self._session, self._session.request, self._session.outcome
+        self._check_schedules(poll)
         is_recorded = False
         while True:
             if not is_recorded:
@@ -76,6 +78,16 @@ class Beginning:
                 consequence = await self._roll_back(poll, members)
                 raise session.waiter.timeout_error(f"{members.subject} may not stop", obstacles, consequence)
             poll, members = await session.read_again(members)
+
+    def _check_schedules(self, poll: ClusterPoll) -> None:
+        """Stop ``rolling`` if a schedule would not see the maintenance. A task of the user's gets a warning."""
+        request, state = self._session.request, self._session.state
+        own = state.pause.describe_cluster(poll.discovery, poll.observation)
+        seconds = request.wait_timeout + request.expires_after
+        found = list(find_unaware_schedules(state.pause.cluster, own, state.store, seconds, request.inventories))
+        if found and request.rolling:
+            raise RoundAborted(". ".join(dict.fromkeys(f"{one.cause}. {one.remedy}" for one in found)))
+        self._session.outcome.findings += [Finding(one.cause, Code.STATE_NOT_SHARED, one.remedy) for one in found]
 
     async def _fail_if_play_would_wait_for_itself(self, poll: ClusterPoll, members: Selection) -> None:
         """Fail at once if the play's hosts move in step, and would wait for a maintenance that only they can end."""

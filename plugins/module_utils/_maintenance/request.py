@@ -19,6 +19,7 @@ class MaintenanceRequest(NamedTuple):
 
     ``tasks_changed``: whether a task has reported a change since this Ansible run began the maintenance.
     ``run_ids``: each member's process at that time, for a maintenance whose record has expired or cannot be stored.
+    ``inventories``: the play's inventory sources, for the commands in messages.
     """
 
     node: str
@@ -39,3 +40,4 @@ class MaintenanceRequest(NamedTuple):
     expect_restart: bool = True
     tasks_changed: bool = False
     run_ids: Mapping[str, str | None] = frozendict()
+    inventories: Sequence[str] = ()

@@ -24,7 +24,6 @@ from .events.run_log import RunLog
 from .events.schedule_health import ScheduleHealth
 from .safeguards.absence_tracker import AbsenceTracker
 from .safeguards.claims import OtherTopologyNodeFinder
-from .safeguards.definitions import read_definition
 from .safeguards.evictions import Evictions
 from .safeguards.holds import Holds
 from .safeguards.intents import MembershipChangeState
@@ -36,6 +35,7 @@ from .safeguards.prune_budget import PruneBudget
 from .safeguards.successors import Successors
 from .storage.backend import Lock, StateBackend, StateError
 from .storage.clock import ClockReading, iso_time, now
+from .storage.definitions import read_definition
 from .storage.directory import check_directory, check_free_space
 from .storage.jobs import (
     SCHEDULE_VARIABLE,
@@ -44,6 +44,7 @@ from .storage.jobs import (
     ends_with_container,
     topologies_to_make_current,
 )
+from .storage.known_schedules import describe_for_record
 from .storage.location import StateLocation, describe_unseen_maintenance, locate_state, turns_state_off
 from .storage.namesakes import ListedCluster
 from .storage.schedules import HOMES
@@ -128,6 +129,7 @@ class TopologyState:
         """Summarize the stored state for the module result's key ``memory``."""
         scheduled = self.store.state.scheduled
         return {
+            **describe_for_record(self.pause.cluster, discovery),
             "folder": None if self.store.is_remote else self.location,
             "location": self.location,
             "lasts": self.lasts,

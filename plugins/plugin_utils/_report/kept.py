@@ -12,7 +12,7 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
-from ...module_utils._state.safeguards.definitions import defines_topology
+from ...module_utils._state.storage.definitions import defines_topology
 from ...module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ...module_utils._state.storage.schedules import read_public_record
 

@@ -18,6 +18,7 @@ from ...module_utils._model.findings import SCHEDULE_CODES, Code
 from ...module_utils._model.reasons import Reason, Verdict
 from ...module_utils._model.results import SupersededResult
 from ...module_utils._state.storage.jobs import detect_run_context
+from ...module_utils._state.storage.known_schedules import TRIAL_KEY
 from ...module_utils._state.storage.schedules import HOMES
 from .topology_result import TopologyResult
 from .words import topology_status
@@ -39,6 +40,7 @@ class TrialOutcome(NamedTuple):
     ``superseded``: for each topology whose node list is outdated, the result key ``memory.superseded``.
     ``unpaused``: the topologies for which the schedule knows of no pause.
     ``stateless``: in AWX, the topologies whose state ends with the job.
+    ``clusters``: what the trial has found out for the schedule's record. An image of release 2 reports none.
     """
 
     table: list[str]
@@ -49,6 +51,7 @@ class TrialOutcome(NamedTuple):
     superseded: dict[str, SupersededResult]
     unpaused: list[str]
     stateless: list[str]
+    clusters: Mapping[str, Mapping[str, Any]] = frozendict()
 
     def describe_warnings(self) -> list[str]:
         return [
@@ -103,6 +106,7 @@ def find_outcome(results: Sequence[TopologyResult], table: Sequence[str], report
         {one.topology: newer for one in results if (newer := one.memory["superseded"])},
         [one.topology for one in results if not one.memory["paused"]],
         [one.topology for one in results if not one.memory["lasts"]],
+        {one.topology: found for one in results if isinstance(found := one.memory.get(TRIAL_KEY), dict)},
     )
 
 
@@ -136,6 +140,6 @@ def parse_trial_output(output: str) -> TrialOutcome | None:
 def read_outcome(data: Any) -> TrialOutcome | None:
     """Return the published outcome, or None if the data is not a complete outcome."""
     try:
-        return TrialOutcome(*(data[field] for field in TrialOutcome._fields))
+        return TrialOutcome(**{field: data[field] for field in TrialOutcome._fields if field in data})
     except LookupError, TypeError:
         return None

@@ -6,24 +6,25 @@
 import json
 import os
 import shlex
+import socket
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
-from ...module_utils._config.values import parse_time
-from ...module_utils._model.errors import OptionError
-from ...module_utils._state.safeguards.definitions import hash_written_source, read_topologies
 from ...module_utils._state.safeguards.other_pauses import StoredPause, list_pauses
 from ...module_utils._state.safeguards.pause import describe_pause
 from ...module_utils._state.storage import schedules
 from ...module_utils._state.storage.address import SCHEME
 from ...module_utils._state.storage.clock import iso_time, now
+from ...module_utils._state.storage.definitions import defines_topology, hash_written_source, read_topologies
 from ...module_utils._state.storage.files import StateFiles
 from ...module_utils._state.storage.namesakes import label_file
+from ...module_utils._state.storage.sameness import ClusterDescription, Likeness, compare_clusters
 from ...module_utils._state.storage.schema import State
 from .._inventory.raw_text import is_cluster_file
 from .._inventory.source_options import PluginError
+from .scheduled_cluster import describe_scheduled_cluster
 
 
 class ScheduledTopologies:
@@ -31,16 +32,37 @@ class ScheduledTopologies:
 
     :param inventories: the schedule's inventory files and directories.
     :param names: the names of its topologies, if they are known. An encrypted file does not show them.
+    :param tried: what a trial has found out about each topology.
     """
 
-    def __init__(self, name: str, place: str, inventories: Sequence[str], names: Sequence[str]) -> None:
-        files = [path for one in inventories for path in _find_cluster_files(Path(os.path.abspath(one)))]
+    def __init__(
+        self,
+        name: str,
+        place: str,
+        inventories: Sequence[str],
+        names: Sequence[str],
+        tried: Mapping[str, Mapping[str, Any]] = frozendict(),
+    ) -> None:
+        paths = [Path(os.path.abspath(one)) for one in inventories]
+        files = [file for path in paths for file in _find_cluster_files(path)]
+        self._inventories = sorted(label_file(str(path)) for path in paths if str(path) not in files)
+        file_of = {str(key): path for path in files for key in read_topologies(path) or ()}
         self._written: dict[str, Mapping[str, Any]] = {
             str(key): options if isinstance(options, Mapping) else {}
             for path in files
             for key, options in (read_topologies(path) or {}).items()
         }
-        self.record = schedules.ScheduleRecord(name, place, sorted({*names, *self._written}), [*map(label_file, files)])
+        topologies = sorted({*names, *self._written})
+        clusters = {
+            one: describe_scheduled_cluster(one, file_of.get(one), self._written.get(one, {}), tried.get(one, {}))
+            for one in topologies
+        }
+        if not (place.startswith("host ") or self._inventories):
+            # An installation in another Kubernetes cluster, with other values for the templates, has the same record.
+            clusters = {
+                key: {**one, "nodes": {}, "sources": ""} if one["is_template"] else one for key, one in clusters.items()
+            }
+        self.record = schedules.ScheduleRecord(name, place, topologies, [*map(label_file, files)], clusters)
 
     def refuse_unseen_pauses(self, unpaused: Collection[str] | None, is_cron: bool = False) -> None:
         """Raise ``PluginError`` if this controller has a pause for a topology that the schedule would not pause.
@@ -65,14 +87,18 @@ class ScheduledTopologies:
 
     def _find_topologies(self, state: State) -> list[str]:
         """Return the schedule's topologies that a stored pause is for, under their present names."""
-        paused = state.paused_cluster
-        if paused and paused.label not in ("", *self.record.files):
-            return []
-        if state.topology in self.record.topologies:
-            return [state.topology]
-        file = paused.file if paused else ""
-        names = read_topologies(file) or ()
-        return [name for name in names if paused and hash_written_source(file, name) == paused.definition]
+        paused, record = ClusterDescription.of_pause(state), self.record
+        if not defines_topology(paused.file, state.topology) and paused.label not in record.files:
+            paused = paused._replace(definition="")  # a task or an encrypted file
+        found = [
+            name
+            for name in record.topologies
+            if compare_clusters(paused, ClusterDescription.of_schedule(record, name, paused)) >= Likeness.UNKNOWN
+        ]
+        if found or state.topology in record.topologies or paused.label not in record.files:
+            return found
+        names = read_topologies(paused.file) or ()
+        return [name for name in names if hash_written_source(paused.file, name) == paused.definition]
 
     def _would_obey(self, name: str, stored: StoredPause, is_cron: bool) -> bool:
         """Judge by the cluster file whether the schedule would be paused for as long."""
@@ -83,24 +109,30 @@ class ScheduledTopologies:
         is_default = self.record.place == "host localhost" and memory is None
         if is_default and directory == schedules.list_state_directories(self.record.name)[1 if is_cron else 0]:
             return True
-        with suppress(OptionError):
-            return parse_time("paused_until", str(written.get("paused_until"))) >= int(stored.pause.until)
-        return False
+        return self.record.describe(name).paused_until >= int(stored.pause.until)
 
     def keep_record(self, is_present: bool) -> None:
         """Write or delete this controller's record, by which ``pause`` knows of a schedule with another state."""
-        path = schedules.record_path(self.record)
+        path = plain = schedules.record_path(self.record)
+        if self._inventories and any(self.record.describe(name).is_template for name in self.record.topologies):
+            # With other inventories, the same files may be installed in another Kubernetes cluster.
+            path = plain.with_suffix(f".{sha256(str(self._inventories).encode()).hexdigest()[:16]}.json")
         shared = {name for name, one in self._written.items() if str(one.get("memory")).startswith(SCHEME)}
         apart = [name for name in self.record.topologies if name not in shared]
+        content = json.dumps(self.record._replace(topologies=apart, controller=socket.gethostname())._asdict())
+        outdated = {path, plain}
+        if not self.record.files:  # a removal needs no cluster files
+            outdated.update(path.parent.glob(f"{plain.name.rpartition('-')[0]}-*"))
+        elif path == plain:
+            outdated.update(path.parent.glob(f"{plain.stem}.*"))
         try:
             if is_present and apart:
+                outdated = outdated - {path} if self.record.files else set()
                 path.parent.mkdir(0o700, parents=True, exist_ok=True)
-                path.write_text(json.dumps(self.record._replace(topologies=apart)._asdict()))
-            elif self.record.files:
-                path.unlink(missing_ok=True)
-            else:  # a removal needs no cluster files
-                for other in path.parent.glob(f"{path.name.rpartition('-')[0]}-*"):
-                    other.unlink()
+                if not (path.exists() and path.read_text() == content):  # its time shows when the schedule changed
+                    path.write_text(content)
+            for one in outdated:
+                one.unlink(missing_ok=True)
         except OSError as error:
             raise PluginError(f"the schedule's record {path} cannot be written: {error.strerror}") from error
 

@@ -109,3 +109,62 @@ def test_pause_fails_on_the_controller_that_has_installed_a_schedule_elsewhere(t
     subprocess.run(shlex.split(re.findall(r"run `(rm [^`]+)`", refused.text)[0]), check=True)
     pause(file).ok()
     assert "so it was not installed" in install().text
+
+
+def test_staging_is_apart_from_the_schedule_of_production(tmp_path: Path) -> None:
+    """One cluster file has a template, which each inventory fills with its own nodes."""
+    production, staging = f"{HOME}/production.json", f"{HOME}/staging.json"
+    options = {"backend": "cron", "cron_user": "root", "inventories": [production, FILE], "trial": True}
+    with scheduler(tmp_path, **options) as schedule, beams(4) as nodes:
+        schedule.host.run("install", "-d", "-o", "nobody", HOME)
+        for inventory, own in ((production, nodes[:2]), (staging, nodes[2:])):
+            schedule.host.write(inventory, json.dumps({"all": {"vars": {"chat_nodes": [one.name for one in own]}}}))
+        chat = {**static(), "config": {"nodes": "{{ chat_nodes }}"}}
+        chat["driver_config"] = {"cookie": COOKIE, "port": nodes[0].port}
+        schedule.host.write(FILE, json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"chat": chat}}))
+        schedule.apply().ok()
+        assert COOKIE not in schedule.host.read("/etc/selfheal-selfheal.json")
+
+        succeeded, output = as_user(schedule, "converge", "-i", staging)
+        assert (succeeded, "the schedule" in output, is_whole(nodes[2:])) == (True, False, True), output
+        succeeded, output = as_user(schedule, "pause", "-i", staging, "-e", "for=2h")
+        assert (succeeded, "the schedule" in output) == (True, False), output
+
+        def pause_as_root(inventory: str) -> str:
+            return (
+                schedule.ansible.playbook("selfheal.cluster.pause", "-i", inventory, "-i", FILE, "-e", "for=2h")
+                .ok()
+                .text
+            )
+
+        assert "the schedule" not in pause_as_root(staging)
+        assert not is_schedule_paused(schedule)
+        assert is_whole(nodes[:2])
+        assert "This applies to the schedule 'selfheal'" in pause_as_root(production)
+        assert is_schedule_paused(schedule)
+
+
+def test_rolling_refuses_until_the_schedule_that_would_miss_it_is_paused(tmp_path: Path) -> None:
+    tasks, log = f"{HOME}/restart.yml", f"{HOME}/visited"
+    with scheduler(tmp_path, backend="cron", cron_user="root", inventories=[FILE]) as schedule, beams(2) as nodes:
+        schedule.host.run("install", "-d", "-o", "nobody", HOME)
+        write_file(schedule, nodes)
+        visit = {"ansible.builtin.shell": f"echo {{{{ rolling_node.name }}}} >>{log}", "changed_when": False}
+        schedule.host.write(tasks, json.dumps([{**visit, "delegate_to": "localhost"}]))
+        schedule.apply().ok()
+        assert not is_schedule_paused(schedule)
+        rolling = ("-e", f"rolling_tasks={tasks}")
+        schedule.ansible.playbook("selfheal.cluster.rolling", "-i", FILE, *rolling, "--check").ok()  # shares the state
+
+        for mode in (["--check"], []):
+            succeeded, output = as_user(schedule, "rolling", *rolling, *mode)
+            assert (succeeded, "would not see the maintenance" in output) == (False, True), output
+        assert not schedule.host.exists(log)
+
+        program, *arguments = shlex.split(re.findall(r"run `([^`]+)` as root", output)[0])
+        assert program == "ansible-playbook"
+        schedule.ansible.playbook(*arguments).ok()
+        assert is_schedule_paused(schedule)
+        succeeded, output = as_user(schedule, "rolling", *rolling)
+        assert succeeded, output
+        assert sorted(schedule.host.read(log).split()) == sorted(one.name for one in nodes)

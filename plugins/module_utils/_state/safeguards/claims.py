@@ -10,17 +10,17 @@ import json
 import shlex
 import threading
 import time
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Hashable, Iterator, Sequence, Set
 from typing import Any, NamedTuple
 
 from ..._io.sharing import get_shared_instance
-from ..._model.addresses import canonical_ip
 from ..._model.findings import Code, Finding
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
 from ..storage.clock import ClockReading, format_utc
+from ..storage.definitions import is_withdrawn
+from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
 from ..storage.schema import State, decode_state
 from ..storage.store import StateStore
-from .definitions import is_withdrawn
 
 _HOUR, _DAY = 3600.0, 86400.0
 _ADDRESS_COMPARISON_WINDOW = 600.0
@@ -107,9 +107,7 @@ def _find_claims(
 ) -> Iterator[NodeListedByOtherTopology]:
     """Read the other topologies' state files, and yield each of these nodes that they list for the same cluster.
 
-    Unrelated clusters may have nodes of the same name. Another topology therefore counts as the same cluster only if it
-    knows at least two of this cluster's members, and their addresses do not conflict. An unreadable state file that may
-    mention any of the nodes is assumed to list them all.
+    An unreadable state file that may mention any of the nodes is assumed to list them all.
 
     :param members: all members of the cluster.
     """
@@ -120,6 +118,7 @@ def _find_claims(
         detail = f"{_UNKNOWN_CLAIM}. The next run checks again"
         yield from (NodeListedByOtherTopology(name, detail, str(error)) for name in names)
         return
+    ours = ClusterDescription.of_state(own)._replace(members=members or frozenset(), has_current_addresses=True)
     claimants = []
     for other in others:
         content = other.content or b""
@@ -140,11 +139,9 @@ def _find_claims(
             continue
         if state.ran is None or state.never_read:
             continue
-        if members is not None and len(members & {*state.members, *state.nodes}) < 2:
-            continue
-        is_other_cluster = _is_timestamp_recent(
-            _ADDRESS_COMPARISON_WINDOW, state.polls.last, now
-        ) and _have_different_addresses(own.nodes, state.nodes)
+        is_recent = _is_timestamp_recent(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now)
+        theirs = ClusterDescription.of_state(state)._replace(has_current_addresses=is_recent)
+        is_other_cluster = compare_clusters(ours, theirs) is Likeness.OTHER
         expiry = state.ran + (_HOUR if _is_own_earlier_state(own, state) else _DAY)
         if now.seconds < expiry and not is_other_cluster and names & state.nodes.keys() and not _is_abandoned(state):
             claimants.append(_Claimant(state, other, expiry))
@@ -200,23 +197,8 @@ def _is_own_earlier_state(own: State, other: State) -> bool:
     """
     if own.topology != other.topology or own.began is None or other.ran is None:
         return False
-    return other.ran < own.began and share_most_nodes(own.nodes.keys(), other.nodes.keys())
-
-
-def share_most_nodes(one: Set[str], other: Set[str]) -> bool:
-    """Return True if more than half of the shorter list is in both lists."""
-    return 2 * len(one & other) > min(len(one), len(other))
-
-
-def _have_different_addresses(ours: Mapping[str, str | None], theirs: Mapping[str, str | None]) -> bool:
-    """Return True if two topologies use the same node names for different machines, judging by the addresses.
-
-    They must share at least two names, and every shared name with known addresses must differ in address. A single
-    difference may just be a node that restarted with a new address.
-    """
-    both = [(canonical_ip(ours[name]), canonical_ip(theirs[name])) for name in ours.keys() & theirs.keys()]
-    known = [pair for pair in both if all(pair)]
-    return len(known) > 1 and all(one != other for one, other in known)
+    lists = (ClusterDescription(nodes=dict.fromkeys(one.nodes)) for one in (own, other))
+    return other.ran < own.began and compare_clusters(*lists) is Likeness.SAME
 
 
 def _is_possibly_listed_elsewhere(backend: StateBackend, names: Set[str], now: ClockReading) -> bool:

@@ -8,7 +8,7 @@ A topology gets another state if its name, source, scope or ``memory`` is edited
 
 import threading
 import time
-from collections.abc import Hashable, Iterable, Iterator, Sequence, Set
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -17,10 +17,9 @@ from ..storage import schedules
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError
 from ..storage.clock import ClockReading
 from ..storage.location import list_directories_of_host
-from ..storage.namesakes import have_common_node, last_nodes
-from ..storage.records import Pause, PausedCluster
+from ..storage.records import Pause
+from ..storage.sameness import ClusterDescription
 from ..storage.schema import State, decode_state
-from .claims import share_most_nodes
 
 _PAUSED = b'"pause":['
 """Only the states that contain this are parsed."""
@@ -34,16 +33,6 @@ class StoredPause(NamedTuple):
     state: State
     location: str
     group: StateBackend | None
-
-
-class SeenCluster(NamedTuple):
-    """What a run knows of its own cluster. ``id`` is None until the run has read the cluster."""
-
-    topology: str
-    listed: PausedCluster
-    reads_project: bool
-    members: Set[str] = frozenset()
-    id: str | None = None
 
 
 def list_pauses(backends: Sequence[StateBackend], now: ClockReading, may_be_old: bool = False) -> Iterator[StoredPause]:
@@ -71,29 +60,10 @@ def _parse_pauses(
             yield StoredPause(state.pause, state, location, group)
 
 
-def is_same_cluster(own: SeenCluster, other: State) -> bool:
-    """Return True if the pause in another state applies to this run's cluster."""
-    paused, listed = other.paused_cluster, own.listed
-    if other.topology != own.topology:
-        nodes = {**(paused.nodes if paused else {}), **other.nodes}
-        # Other systems run on the same hosts, and their nodes may have the same names.
-        has_other_id = other.cluster and other.cluster.id and own.id not in (None, other.cluster.id)
-        has_other_members = other.members and own.members and not share_most_nodes(own.members, set(other.members))
-        is_other_system = has_other_id or has_other_members or (paused and paused.driver != listed.driver)
-        has_same_nodes = share_most_nodes(listed.nodes.keys(), nodes.keys()) and have_common_node(listed.nodes, nodes)
-        return has_same_nodes and not is_other_system
-    if paused and has_same_origin(own, paused, bool(listed.file) and listed.file == paused.file):
-        return True
-    known = {**(paused.nodes if paused else {}), **last_nodes(other)}
-    return not known or have_common_node({**dict.fromkeys(own.members), **listed.nodes}, known)
-
-
-def has_same_origin(own: SeenCluster, paused: PausedCluster, is_same_file: bool) -> bool:
-    """Return True if the run's list succeeds the paused one, even if all its nodes are new."""
-    if own.listed.sources == paused.sources:
-        return is_same_file or not own.reads_project
-    # Sources that differ without an edit come from a template or the environment, and can be several clusters.
-    return is_same_file and own.listed.definition != paused.definition
+def describe_paused_cluster(state: State) -> ClusterDescription:
+    """Describe the cluster of a state's pause. If no node is known, the pause is for every topology of its name."""
+    paused = ClusterDescription.of_pause(state)
+    return paused if paused.last_nodes else paused._replace(label="", file="", definition="", sources="")
 
 
 class _Listing(NamedTuple):

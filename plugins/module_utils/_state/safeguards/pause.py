@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Determines whether a topology is paused, by the option ``paused_until`` or by the module ``membership_pause``."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
@@ -11,13 +11,12 @@ from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..storage.backend import StateBackend, StateError
 from ..storage.clock import ClockReading, format_utc
-from ..storage.identity import hash_sources
 from ..storage.namesakes import ListedCluster
 from ..storage.records import Pause, PausedCluster
+from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
 from ..storage.schema import State
 from ..storage.store import StateStore
-from .definitions import hash_written_source
-from .other_pauses import SeenCluster, StoredPause, is_same_cluster, list_pauses
+from .other_pauses import StoredPause, describe_paused_cluster, list_pauses
 
 
 class PauseSwitch:
@@ -51,15 +50,15 @@ class PauseSwitch:
 
         :param may_be_old: whether the caller calls :meth:`read_other_states_again` before it changes the cluster.
         """
-        self._seen, table, now = (discovery, observation), observation.member_table, self._store.clock()
+        self._seen, now = (discovery, observation), self._store.clock()
 
         def find_longest(may_be_old: bool) -> list[Any]:
             pauses = self.list_other_pauses(now, may_be_old)
             if not pauses:  # the digests of the cluster take time
                 return []
-            seen = self.describe_cluster({node.name: node.address for node in discovery.nodes})
-            seen = seen._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
-            found = [*max((self.name_pause(one) for one in pauses if self.applies(one, seen)), default=())]
+            seen = self.describe_cluster(discovery, observation)
+            same = (one for one in pauses if self.compare(one, seen) >= Likeness.UNKNOWN)
+            found = [*max(map(self.name_pause, same), default=())]
             return find_longest(False) if found and may_be_old else found  # the pause may have ended
 
         find = partial(find_longest, may_be_old)
@@ -75,11 +74,12 @@ class PauseSwitch:
         own, pauses = self._store.backend, list_pauses(self._neighbours, now, may_be_old)
         return [one for one in pauses if not (own and one.location == own.location and one.group is own)]
 
-    def applies(self, other: StoredPause, seen: SeenCluster) -> bool:
-        """Return True for a pause of this cluster, and for any pause of release 1 in the state that it then had."""
+    def compare(self, other: StoredPause, seen: ClusterDescription) -> Likeness:
+        """Compare a pause's cluster with this run's. A pause of release 1 is for all that had its state."""
         own = self._store.backend
-        was_own_state = own and own.location.startswith(f"{other.location}.") and not other.state.paused_cluster
-        return bool(was_own_state) or is_same_cluster(seen, other.state)
+        if own and own.location.startswith(f"{other.location}.") and not other.state.paused_cluster:
+            return Likeness.SAME
+        return compare_clusters(seen, describe_paused_cluster(other.state))
 
     def name_pause(self, other: StoredPause) -> Pause:
         """Return a pause of another state, with the name of its topology if that differs."""
@@ -88,11 +88,10 @@ class PauseSwitch:
             return other.pause
         return other.pause._replace(by=f"{other.pause.by} for topology {name!r}, which has the same nodes".strip())
 
-    def describe_cluster(self, nodes: Mapping[str, str | None]) -> SeenCluster:
-        cluster, topology = self.cluster, self.cluster.topology
-        digests = hash_written_source(cluster.file, topology.name), hash_sources(topology)
-        listed = PausedCluster(cluster.label, cluster.file, *digests, topology.driver, nodes)
-        return SeenCluster(topology.name, listed, cluster.reads_project)
+    def describe_cluster(self, discovery: Discovery, observation: Observation) -> ClusterDescription:
+        table = observation.member_table
+        listed = self.cluster.describe({node.name: node.address for node in discovery.nodes})
+        return listed._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
 
     def set_or_clear_pause(self, pause: Pause | None, paused: PausedCluster | None = None) -> None:
         """Store a pause in the topology's own state, or delete the stored pause if None is given.

@@ -31,12 +31,12 @@ def hash_topology_on_any_controller(topology: Topology) -> str:
     return _hash(topology, 0, topology.source.extra, _ACCESS_OPTIONS)
 
 
-def hash_sources(topology: Topology) -> str:
+def hash_sources(topology: Topology, with_kubeconfig: bool = True) -> str:
     """Return a digest of where the topology's nodes come from, whatever its name, driver and scope."""
     identity: list[Any] = []
     for one, options in zip(topology.source.parts, get_capabilities(topology.source), strict=False):
         identity += [one.strategy, *map(one.config.get, options.source)]
-        if options.uses_kubernetes_api:
+        if options.uses_kubernetes_api and with_kubeconfig:
             identity.append(one.config.get("kubeconfig") or os.environ.get("KUBECONFIG"))
     return hashlib.sha256(json.dumps(identity).encode()).hexdigest()[:16]
 

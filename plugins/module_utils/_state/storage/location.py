@@ -17,11 +17,13 @@ from . import schedules
 from .address import parse_address
 from .backend import StateBackend, StateError
 from .clock import ClockReading, now
-from .directory import find_directories_by_name, list_directories_by_source, topology_directory
+from .directory import list_directories_by_source, topology_directory
 from .files import StateFiles
 from .jobs import SCHEDULE_VARIABLE
+from .known_schedules import KnownSchedule, find_folders_of_schedule, find_schedules_here
 from .namesakes import ListedCluster
 from .records import MaintenanceRecord
+from .sameness import Likeness, Nodes
 from .schema import State
 lazy from .config_map import StateConfigMap  # most runs need no Kubernetes client
 lazy from .namespace import open_namespace, select_access
@@ -133,27 +135,17 @@ def _links_directory() -> Path:
     return Path(os.path.expanduser(schedules.ansible_home()), "selfheal.pauses")
 
 
-def may_run_topology(schedule: str, topology: str) -> bool:
-    """Return False if it is certain that a schedule on this host has no topology of this name."""
-    if record := schedules.read_public_record(schedule):
-        return topology in record.topologies
-    with suppress(OSError):
-        return _find_folders_of_schedule(schedule, topology) != []
-    return True
-
-
 def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockReading]) -> StateLocation:
     """Use the state of the schedule on this host that runs the topology, so that both kinds of run see each other."""
     topology, default = cluster.topology, os.path.expanduser(default_directory())
     names = [] if os.environ.get(SCHEDULE_VARIABLE) else schedules.list_schedules()
-    if any(default in schedules.list_state_directories(name) for name in names):
-        names = []
+    may_share = names and not any(default in schedules.list_state_directories(name) for name in names)
     warnings = []
-    for name in (one for one in names if may_run_topology(one, topology.name)):
-        subject = f"this run does not share its lock and its maintenance with the schedule {name!r} on this host"
-        record = schedules.read_public_record(name)
+    for schedule in _find_schedules_with_topology(cluster) if may_share else ():
+        name, record = schedule.name, schedule.record
+        subject = f"this run does not share its lock with the schedule {name!r} on this host"
         try:
-            folders = _find_folders_of_schedule(name, topology.name)
+            folders = find_folders_of_schedule(name, topology.name)
             folder = topology_directory(os.path.dirname(folders[0]), topology) if folders else ""
             if folders and folder in folders:
                 if found := cluster.find_state(folder, record.files if record else [cluster.label]):
@@ -163,27 +155,31 @@ def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockR
         except OSError:
             warnings.append(
                 f"{subject}, because this user cannot read that state. Run the playbook as its user or as root, or "
-                "set memory: kubernetes://NAMESPACE in the cluster file"
+                f"set memory: kubernetes://NAMESPACE in the cluster file{schedule.advice_if_other}"
             )
             continue
-        if folders:
+        if folders and schedule.likeness is Likeness.SAME:
             warnings.append(
                 f"{subject}, whose topology of this name has another source, driver or scope. Use the schedule's "
                 f"cluster file in {os.path.join(schedules.SCHEDULES, name)}, or install the schedule again"
             )
+        elif folders:
+            warnings.append(f"{subject}, whose topology of this name has another source, driver or scope")
         else:
             warnings.append(f"{subject}, because the schedule has not run yet")
     return StateLocation(StateFiles(_find_folder(default, cluster), clock), warnings)
 
 
-def _find_folders_of_schedule(name: str, topology: str) -> list[str] | None:
-    """Return the schedule's subdirectories for topologies of this name, or None if the schedule has no state yet."""
-    for directory in schedules.list_state_directories(name):
-        try:
-            return find_directories_by_name(directory, topology)
-        except FileNotFoundError:
-            continue
-    return None
+def _find_schedules_with_topology(cluster: ListedCluster) -> list[KnownSchedule]:
+    """Return the schedules on this host that may run this topology. The source is polled only if that is in doubt."""
+
+    def find(nodes: Nodes) -> list[KnownSchedule]:
+        return list(find_schedules_here(cluster, cluster.describe(nodes), only_by_name=True))
+
+    found = find({})
+    if any(one.likeness is not Likeness.SAME for one in found):
+        found = find(cluster.nodes)
+    return [one for one in found if one.may_be_same]
 
 
 def _describe_unused_state(own: StateFiles) -> Iterator[str]:

@@ -10,22 +10,22 @@ they list later. Another file shares it if it lists one of its nodes, as a secon
 import hashlib
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 
-from ..._model.addresses import canonical_ip
 from ..._model.errors import ClusterError
 from ..._model.options import Topology
 from ..._strategies import registry as strategies
 from .clock import now
+from .definitions import hash_written_source
 from .directory import read_state
+from .identity import hash_sources
 from .jobs import SCHEDULE_VARIABLE, detect_run_context
+from .sameness import ClusterDescription, Likeness, Nodes, compare_clusters
 from .schema import State, decode_state
 
-type Nodes = Mapping[str, str | None]
-"""The addresses of nodes, by name."""
 _REMOTE = re.compile(rb"(?m)^\s*url\s*=\s*(?:\w+://[^/\s]*|[^/\s]*:)?/*([^?\s]+?)/?(?:\.git)?/?(?:\?\S*)?\s*$")
 """The path in the URL of a repository's first remote, without the host, which may have credentials."""
 
@@ -41,23 +41,6 @@ def label_file(path: str | None) -> str:
                 remote = _REMOTE.search((top / ".git/config").read_bytes())
             return f"{Path(path).relative_to(top)} of {os.fsdecode(remote[1]) if remote else str(top).lstrip('/')}"
     return path
-
-
-def have_common_node(ours: Nodes, theirs: Nodes) -> bool:
-    """Return True if a name is in both lists, unless its two IP addresses, or its two host names, differ."""
-
-    def may_be_equal(one: str | None, other: str | None) -> bool:
-        if not (one and other) or bool(canonical_ip(one)) != bool(canonical_ip(other)):
-            return True
-        return (canonical_ip(one) or one.lower()) == (canonical_ip(other) or other.lower())
-
-    return any(may_be_equal(ours[name], theirs[name]) for name in ours.keys() & theirs.keys())
-
-
-def last_nodes(state: State) -> Nodes:
-    """Return the members and the listed nodes of a state's last run."""
-    listed = {name: address for name, address in state.nodes.items() if name not in state.unlisted}
-    return {**dict.fromkeys(state.members), **listed}
 
 
 class ListedCluster:
@@ -82,6 +65,19 @@ class ListedCluster:
         except ClusterError:
             return {}
 
+    def describe(self, nodes: Nodes) -> ClusterDescription:
+        """Describe the run's cluster, given the nodes that its source lists."""
+        return ClusterDescription(
+            self.topology.name,
+            nodes,
+            driver=self.topology.driver,
+            definition=hash_written_source(self.file, self.topology.name),
+            sources=hash_sources(self.topology),
+            label=self.label,
+            file=self.file,
+            is_live=not self.reads_project,
+        )
+
     def find_state(self, folder: str, owners: Sequence[str] = ()) -> str | None:
         """Return the folder that has this cluster's state: the given one or a namesake's. None if all have others.
 
@@ -95,12 +91,14 @@ class ListedCluster:
             namesakes = sorted(os.path.join(parent, one) for one in os.listdir(parent) if one.startswith(f"{name}."))
         if not (self.label or namesakes):
             return folder
-        states = {one: _read(one) for one in (folder, *namesakes)}
-        known = {one: last_nodes(state) for one, state in states.items()}
+        states = {one: read_state_if_possible(one) for one in (folder, *namesakes)}
+        known = {one: ClusterDescription.of_state(state) for one, state in states.items()}
         found = next((one for one, state in states.items() if self.label in state.files), None)
-        if not found and (self.label in owners or not (known[folder] or states[folder].files or namesakes or owners)):
+        if not found and (
+            self.label in owners or not (known[folder].last_nodes or states[folder].files or namesakes or owners)
+        ):
             found = folder
-        found = found or next((one for one in states if known[one] and have_common_node(self.nodes, known[one])), None)
+        found = found or next((one for one in states if self._has_nodes_of(known[one])), None)
         if found:
             self.is_confirmed = True
             return found
@@ -110,6 +108,13 @@ class ListedCluster:
         """Return a folder beside the given one, which has the state of another cluster."""
         self.is_confirmed = True
         return f"{folder}.{hashlib.sha256(os.fsencode(self.label)).hexdigest()[:8]}"
+
+    def _has_nodes_of(self, other: ClusterDescription) -> bool:
+        """Compare the nodes with a state that has the topology's name. An empty state needs no discovery."""
+        if not other.last_nodes:
+            return False
+        name = self.topology.name
+        return compare_clusters(ClusterDescription(name, self.nodes), other._replace(topology=name)) is Likeness.SAME
 
     def _may_own(self, state: State, owners: Sequence[str]) -> bool:
         """Judge a state that has no node of this cluster. Release 1 stored no labels, but who gave the last list."""
@@ -121,7 +126,8 @@ class ListedCluster:
         return f"{self.file} on " in last.by or (last.is_scheduled and detect_run_context().is_scheduled)
 
 
-def _read(folder: str) -> State:
+def read_state_if_possible(folder: str) -> State:
+    """Return the state in a folder, or an empty state."""
     try:
         return decode_state(read_state(folder), now())
     except OSError, ValueError:

@@ -11,10 +11,11 @@ import hashlib
 import json
 import os
 import socket
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 SCHEDULES = "/etc/selfheal"
 HOMES = "/var/lib/selfheal"
@@ -23,17 +24,44 @@ SCHEDULE_DIRECTORIES = (HOMES + "-{}/memory", HOMES + "/{}/.ansible/selfheal.clu
 _NOTICE_SUFFIX = ".pause"
 
 
+class ScheduledCluster(NamedTuple):
+    """What the installation has found out about one of a schedule's topologies. Unknown parts are empty.
+
+    ``nodes``: the addresses of the listed nodes, if the list changes only with an edit.
+    ``definition``, ``sources``: see ``PausedCluster``. The digest of the sources leaves out the kubeconfig.
+    ``is_template``: whether the cluster file alone does not determine the sources.
+    ``state``: the location of the state, if the topology sets ``memory``. ``paused_until``: a Unix time.
+    """
+
+    nodes: Mapping[str, str | None] = frozendict()
+    driver: str = ""
+    definition: str = ""
+    sources: str = ""
+    is_template: bool = False
+    state: str = ""
+    paused_until: float = 0.0
+
+
 class ScheduleRecord(NamedTuple):
     """An installed schedule.
 
     ``place``: its back end and its host or namespace, in words.
     ``topologies``: the names of its topologies. ``files``: the labels of the cluster files that it was installed from.
+    ``clusters``: the fields of a ``ScheduledCluster`` for each topology. Release 2 wrote none.
+    ``controller``: in a controller's own record, its host name.
     """
 
     name: str
     place: str
     topologies: Sequence[str]
     files: Sequence[str]
+    clusters: Mapping[str, Mapping[str, Any]] = frozendict()
+    controller: str = ""
+
+    def describe(self, topology: str) -> ScheduledCluster:
+        """Return what is known about a topology, without the fields of later releases."""
+        stored = self.clusters.get(topology, {})
+        return ScheduledCluster(**{key: stored[key] for key in ScheduledCluster._fields if key in stored})
 
 
 def ansible_home() -> str:
@@ -56,9 +84,18 @@ def notice_directory(schedule: str) -> Path:
     return Path(f"{SCHEDULES}-{schedule}.pauses")
 
 
+def list_places_of_pauses(schedule: str) -> list[str]:
+    """Return the directories whose states and notices the runs of a schedule on this host always read."""
+    return [str(notice_directory(schedule)), *list_state_directories(schedule)]
+
+
+def public_record_path(schedule: str) -> Path:
+    return Path(f"{SCHEDULES}-{schedule}.json")
+
+
 def read_public_record(schedule: str) -> ScheduleRecord | None:
     """Return the record of a schedule on this host, or None if release 1 installed it."""
-    return _read_record(Path(f"{SCHEDULES}-{schedule}.json"))
+    return _read_record(public_record_path(schedule))
 
 
 def list_notices(schedule: str) -> list[Path]:
@@ -98,10 +135,15 @@ def _records_directory() -> Path:
 
 def _read_record(path: Path) -> ScheduleRecord | None:
     try:
-        stored = json.loads(path.read_bytes())
-        return ScheduleRecord(*(stored[field] for field in ScheduleRecord._fields))
-    except OSError, ValueError, TypeError, KeyError:
+        return _parse_record(path.read_bytes())
+    except OSError, ValueError, TypeError:
         return None
+
+
+@lru_cache(maxsize=8)  # each topology of a fleet reads the record
+def _parse_record(content: bytes) -> ScheduleRecord:
+    stored = json.loads(content)
+    return ScheduleRecord(**{field: stored[field] for field in ScheduleRecord._fields if field in stored})
 
 
 def _digest(text: str) -> str:

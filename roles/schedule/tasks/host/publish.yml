@@ -13,7 +13,9 @@
 
 - name: Write the record of the schedule's topologies for runs by hand
   ansible.builtin.copy:
-    content: "{{ __schedule_found.record | to_json(sort_keys=true) }}\n"
+    content: "{{ (__schedule_trial_verdict if __schedule_can_try else __schedule_found).record | to_json(sort_keys=true) }}\n"
     dest: "{{ __schedule_record }}"
     owner: root
     mode: "0644"
+  # The record has what the trial finds, and check mode runs no trial.
+  when: not (ansible_check_mode and __schedule_can_try)

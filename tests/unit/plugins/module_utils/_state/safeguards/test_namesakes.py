@@ -13,12 +13,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage im
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import now
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.namesakes import (
     ListedCluster,
-    have_common_node,
     label_file,
-    last_nodes,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import AbsenceCount, Pause
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 
@@ -96,26 +93,6 @@ def test_files_with_one_live_source_share_a_state_whatever_it_lists(tmp_path):
     assert location(File(tmp_path / "bob/app.cluster.yml", OTHERS, **dns)) == location(ann)
 
 
-@pytest.mark.parametrize(
-    ("ours", "theirs", "is_common"),
-    [
-        ("10.0.0.1", "10.0.0.1", True),
-        ("10.0.0.1", "10.1.0.1", False),
-        ("fd00::1", "fd00:0::1", True),
-        ("fd00:0::1", "fd00::1", True),
-        (None, "web1.prod.test", True),
-        ("web1.prod.test", None, True),
-        ("web1.Prod.test", "web1.prod.test", True),
-        ("web1.prod.test", "web1.staging.test", False),
-        ("web1.prod.test", "10.0.0.1", True),
-        (None, "10.0.0.1", True),
-        ("10.0.0.1", None, True),
-    ],
-)
-def test_equal_name_is_a_common_node_unless_its_addresses_differ(ours, theirs, is_common):
-    assert have_common_node({"chat@web1": ours, "a": None}, {"chat@web1": theirs, "b": None}) == is_common
-
-
 @pytest.mark.parametrize("url", ["https://ann:token@git.test/a/ops.git?key=secret", "ssh://git@git.test:22/a/ops"])
 def test_label_has_no_host_and_no_credential(tmp_path, url):
     (tmp_path / ".git").mkdir()
@@ -168,11 +145,6 @@ def test_new_state_and_an_owner_need_no_discovery(tmp_path, monkeypatch):
     assert ListedCluster(file.topology, "/other").find_state(location(file), ["/other"]) == location(file)
 
 
-def test_last_nodes_are_the_members_and_the_listed_nodes():
-    state = State(nodes={"listed": "10.0.0.1", "gone": "10.0.0.2"}, unlisted={"gone": 1.0}, members=["member"])
-    assert last_nodes(state) == {"listed": "10.0.0.1", "member": None}
-
-
 def test_one_written_source_beside_a_live_one_separates_the_states(tmp_path, monkeypatch):
     live = {"strategy": "dns", "config": {"query": "app.test", "node_basename": "app"}}
     files = [File(tmp_path / name / "app.cluster.yml", nodes, extra_sources=[live]) for name, nodes in PLACES]
@@ -184,7 +156,7 @@ def test_one_written_source_beside_a_live_one_separates_the_states(tmp_path, mon
 def test_live_source_and_a_lone_task_need_neither_a_state_nor_a_discovery(tmp_path, monkeypatch):
     live = File(tmp_path / "a.cluster.yml", strategy="dns", config={"query": "app.test", "node_basename": "app"})
     task = File(tmp_path / "b.cluster.yml")
-    monkeypatch.setattr(namesakes, "_read", Mock(side_effect=AssertionError))
+    monkeypatch.setattr(namesakes, "read_state_if_possible", Mock(side_effect=AssertionError))
     assert ListedCluster(live.topology, str(live.path)).find_state("/none/chat") == "/none/chat"
     assert ListedCluster(task.topology, None).find_state("/none/chat") == "/none/chat"
 

@@ -18,19 +18,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import other_pauses
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.other_pauses import (
-    SeenCluster,
-    is_same_cluster,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.namesakes import label_file
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
     KnownCluster,
     Pause,
-    PausedCluster,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 
@@ -247,28 +241,6 @@ def test_pause_in_another_state_is_seen_between_two_steps(tmp_path):
     assert (state.pause.pause_message(), bool(state.pause.pause_message(reread=True))) == (None, True)
 
 
-HERE, THERE = {"a": "10.0.0.1", "b": "10.0.0.2"}, {"a": "10.1.0.1", "b": "10.1.0.2"}
-PAUSED = PausedCluster("label", "/file", "definition", "sources", "erlang", HERE)
-
-
-@pytest.mark.parametrize(
-    ("name", "changes", "reads_project", "is_same"),
-    [
-        pytest.param("chat", {"file": "/other", "nodes": {"c": None}}, False, True, id="a live source has new nodes"),
-        pytest.param("chat", {"file": "/other", "nodes": {"c": None}}, True, False, id="another written list"),
-        pytest.param("chat", {"sources": "other", "nodes": {"c": None}}, True, False, id="a template's other cluster"),
-        pytest.param("chat", {"sources": "other"}, True, True, id="a template's other source"),
-        pytest.param("chat", {"file": "/other", "sources": "other", "nodes": THERE}, False, False, id="same pod names"),
-        pytest.param("talk", {"nodes": THERE}, False, False, id="another topology with the same pod names"),
-        pytest.param("talk", {"nodes": {"a": "10.0.0.1", "c": None, "d": None}}, False, False, id="one common node"),
-        pytest.param("talk", {"driver": "etcd"}, False, False, id="another driver on the same hosts"),
-    ],
-)
-def test_cluster_of_a_pause_is_recognised(name, changes, reads_project, is_same):
-    own = SeenCluster(name, PAUSED._replace(**changes), reads_project)
-    assert is_same_cluster(own, State("chat", paused_cluster=PAUSED)) == is_same
-
-
 def test_pause_without_known_nodes_stops_all_topologies_of_its_name_and_only_its_file_ends_it(tmp_path):
     failing = File(tmp_path / "production/app.cluster.yml", strategy="command", config={"argv": ["false"]})
     failing.pause()
@@ -277,18 +249,6 @@ def test_pause_without_known_nodes_stops_all_topologies_of_its_name_and_only_its
     assert (staging.is_paused, File(tmp_path / "web.cluster.yml", name="web").is_paused) == (True, False)
     File(failing.path).pause(0)
     assert not staging.is_paused
-
-
-@pytest.mark.parametrize(("own_id", "stored_id", "is_same"), [(None, "7", True), ("7", "7", True), ("8", "", True)])
-def test_other_name_needs_no_cluster_id(own_id, stored_id, is_same):
-    own = SeenCluster("talk", PAUSED, False, id=own_id)
-    assert is_same_cluster(own, State("chat", paused_cluster=PAUSED, cluster=KnownCluster(stored_id, {}))) == is_same
-
-
-def test_two_tasks_without_a_file_do_not_have_the_same_file():
-    paused = PAUSED._replace(file="")
-    own = SeenCluster("chat", paused._replace(nodes={"c": None}), True)
-    assert not is_same_cluster(own, State("chat", paused_cluster=paused))
 
 
 @pytest.mark.parametrize(("cluster_id", "is_paused"), [("7", True), ("8", False), (None, False)])

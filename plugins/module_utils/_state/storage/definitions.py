@@ -15,7 +15,7 @@ from typing import Any
 lazy import yaml  # a remote host may lack it
 
 from ..._strategies import registry as strategies
-from ..storage.records import Definition
+from .records import Definition
 
 _PARSE_LOCK = threading.Lock()
 """The topologies of one file run in threads. Only the first parses it."""
