@@ -7,6 +7,9 @@ breaking_changes:
     rolling playbook - refuses to stop a member if a schedule of the cluster uses another state, because that schedule could remove the
     member. Share the schedule's state, or pause the schedule for at least ``rolling_wait_timeout`` plus ``rolling_expires_after``. The
     error has the command. The module ``maintenance`` only warns.
+  - >-
+    pause playbook - also reaches a schedule that lists mostly the same nodes under another topology name, and fails if it cannot. Run it
+    as root or as the schedule's user, or set ``paused_until`` in the schedule's topology.
 bugfixes:
   - >-
     pause playbook - no longer claims to apply to, or fails because of, another cluster's schedule whose topology has the same name.

@@ -55,7 +55,8 @@ def test_ordinary_user_beside_the_cron_job_of_root(tmp_path: Path) -> None:
         succeeded, output = as_user(schedule, "pause", "-e", "for=2h")
         assert not succeeded
         assert "Run the playbook as root or as the schedule's user" in output
-        write_file(schedule, nodes, f"{HOME}/web.cluster.yml", "web")
+        web = {"plugin": "selfheal.cluster.nodes", "topologies": {"web": static("web@127.0.0.1")}}
+        schedule.host.write(f"{HOME}/web.cluster.yml", json.dumps(web))
         assert as_user(schedule, "pause", "-e", "for=1s", file=f"{HOME}/web.cluster.yml")[0]
 
         as_root(schedule, "2h")  # before the schedule's first run
