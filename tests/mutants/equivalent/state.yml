@@ -114,9 +114,9 @@
   mutated: 'if False:'
   reason: The condition only saves time.
 - file: _state/safeguards/pause.py
-  function: PauseSwitch.read_other_states.find_longest
-  original: seen = seen._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
-  mutated: seen = seen._replace(members=observation.members, id=(table.cluster_id or False) if table else "")
+  function: PauseSwitch.describe_cluster
+  original: return listed._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
+  mutated: return listed._replace(members=observation.members, id=(table.cluster_id or False) if table else "")
   reason: Both values differ from None and from every ID.
 - file: _state/safeguards/pause.py
   function: PauseSwitch.list_other_pauses
@@ -134,7 +134,7 @@
   mutated: self.topology, self.file, self.is_confirmed = topology, file or False, False
   reason: Both values mean that the run has no file.
 - file: _state/storage/namesakes.py
-  function: ListedCluster.find_state
-  original: found = found or next((one for one in states if known[one] and have_common_node(self.nodes, known[one])), None)
-  mutated: found = found or next((one for one in states if True and have_common_node(self.nodes, known[one])), None)
+  function: ListedCluster._has_nodes_of
+  original: 'if not other.last_nodes:'
+  mutated: 'if False:'
   reason: The condition only saves a discovery.

@@ -60,6 +60,8 @@ CASES = {
     "no nodes, another definition": (NO_FILE | {"definition": "a"}, listed(""), OVERLAPPING),
     "no nodes, another live source": (NO_FILE | {"sources": "z", "is_live": True}, listed(""), OVERLAPPING),
     "no nodes, another path of the inventory": (NO_FILE | {"sources": "z"}, listed(""), UNKNOWN),
+    "no nodes, an unknown live source": (NO_FILE | {"is_live": True}, {"sources": "", **listed("")}, UNKNOWN),
+    "the same members": (TALK | members("xy"), members("xy"), SAME),
     "no names": ({"topology": ""}, {"topology": "", **listed("")}, OVERLAPPING),
     "another name": (TALK, {}, SAME),
     "an earlier name without nodes": ({"topology": "app"}, listed(""), OVERLAPPING),
