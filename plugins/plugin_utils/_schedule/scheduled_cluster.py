@@ -14,7 +14,7 @@ from ...module_utils._config.values import parse_time
 from ...module_utils._model.errors import ClusterError, OptionError
 from ...module_utils._model.options import Topology
 from ...module_utils._state.storage.address import SCHEME, object_name, parse_address
-from ...module_utils._state.storage.definitions import hash_written_source
+from ...module_utils._state.storage.definitions import hash_written_source, read_definition
 from ...module_utils._state.storage.directory import list_directories_by_source
 from ...module_utils._state.storage.known_schedules import describe_topology
 from ...module_utils._strategies import registry as strategies
@@ -31,7 +31,9 @@ def describe_scheduled_cluster(
     :param tried: the fields that the trial has reported, if there was one.
     """
     topology = _parse_written(name, written)
-    found: dict[str, Any] = {"definition": hash_written_source(file, name) if file else ""}
+    found: dict[str, Any] = {}
+    if definition := read_definition(file, name):
+        found |= {"definition": hash_written_source(definition.path, name), "written": definition.digest}
     if topology:
         is_static = all(one.strategy == "static" for one in topology.source.parts)
         with suppress(ClusterError):
@@ -39,6 +41,8 @@ def describe_scheduled_cluster(
             found["state"] = _locate_state(topology, written.get("memory"))
     # The inventory's variables can replace what the file has.
     found["is_template"] = not topology or tried.get("sources", found.get("sources")) != found.get("sources")
+    with suppress(OptionError):
+        found["paused_until"] = parse_time("paused_until", str(written.get("paused_until")))
     found |= tried
     config = written.get("config")
     if (
@@ -47,8 +51,6 @@ def describe_scheduled_cluster(
         else _is_unresolved([config])
     ):
         found["sources"] = ""  # a pod and a laptop may reach one cluster in different ways
-    with suppress(OptionError):
-        found["paused_until"] = parse_time("paused_until", str(written.get("paused_until")))
     return found
 
 

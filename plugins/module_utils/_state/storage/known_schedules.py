@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.options import Topology
 from . import schedules
-from .definitions import defines_topology
+from .definitions import defines_topology, read_definition
 from .directory import find_directories_by_name, list_directories_by_source
 from .identity import hash_sources
 from .jobs import topologies_to_make_current
@@ -77,7 +77,7 @@ def find_schedules_here(
                 folders = find_folders_of_schedule(name, topology)
             if not record and folders == []:
                 continue
-            other = _describe(record, topology, present_name, own)
+            other = _describe(record, topology, present_name, cluster, own)
             if other.label != own.label:  # other users of the host have other checkouts
                 other = other._replace(label="")
             other = _add_states(other, folders or (), cluster, own)
@@ -89,7 +89,7 @@ def find_schedules_elsewhere(cluster: ListedCluster, own: ClusterDescription) ->
     own = _prepare(cluster, own)
     for path, record in schedules.list_records_of_other_places():
         for topology, present_name in _select_topologies(record, cluster, own):
-            other = _describe(record, topology, present_name, own)
+            other = _describe(record, topology, present_name, cluster, own)
             if (
                 known := KnownSchedule(record.name, record, topology, other, compare_clusters(own, other), path)
             ).may_be_same:
@@ -122,6 +122,7 @@ def describe_topology(topology: Topology, discovery: Discovery | None) -> dict[s
     return {
         "nodes": {node.name: node.address for node in discovery.nodes} if discovery and is_lasting else {},
         "driver": topology.driver,
+        "paused_until": topology.paused_until or 0.0,
         "sources": hash_sources(topology, with_kubeconfig=False),
     }
 
@@ -136,26 +137,31 @@ def _select_topologies(
     record: ScheduleRecord, cluster: ListedCluster, own: ClusterDescription
 ) -> Iterator[tuple[str, str]]:
     """Yield each topology that is worth a comparison, with the name that the run's cluster file may now give it."""
+    may_be_renamed = own.label in record.files and own.topology not in record.topologies
     for name in record.topologies:
         stored = record.describe(name)
-        if name == own.topology or (own.label in record.files and defines_topology(cluster.file, name) is False):
+        if name == own.topology or (may_be_renamed and defines_topology(cluster.file, name) is False):
             yield name, own.topology
         elif stored.nodes.keys() & own.nodes.keys() or (own.is_live and stored.sources == own.sources):
             yield name, name
 
 
 def _describe(
-    record: ScheduleRecord | None, topology: str, present_name: str, own: ClusterDescription
+    record: ScheduleRecord | None, topology: str, present_name: str, cluster: ListedCluster, own: ClusterDescription
 ) -> ClusterDescription:
+    """Describe a recorded topology, without the differences that an edit of the run's file may explain."""
     if not record:
         return ClusterDescription(topology)
-    other = ClusterDescription.of_schedule(record, topology, own)
-    # A topology that has left the file may have been deleted rather than renamed.
-    return (
-        other
-        if topology == present_name
-        else other._replace(topology=present_name, label="", sources=record.describe(topology).sources)
+    other, stored = ClusterDescription.of_schedule(record, topology, own), record.describe(topology)
+    written = read_definition(cluster.file, topology)
+    is_edited_template = (
+        stored.is_template and own.label in record.files and written and written.digest != stored.written
     )
+    if is_edited_template or topology != present_name:  # the topology may have been deleted rather than renamed
+        return ClusterDescription(
+            present_name, other.nodes, sources=own.sources if own.sources == stored.sources else ""
+        )
+    return other
 
 
 def _add_states(

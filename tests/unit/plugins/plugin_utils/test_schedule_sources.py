@@ -463,4 +463,5 @@ def test_public_record_has_no_credential_of_the_checkout(directory: Path, url: s
     write(directory, {".git/config": f'[remote "origin"]\n\turl = {url}\n'})
     inventories = cluster_file(directory, {"sources": ["sub"]}, driver_config={"cookie": "hunter2"})
     record = ScheduledTopologies("selfheal", "host a", inventories, []).record
-    assert record == ("selfheal", "host a", ["chat"], ["app.cluster.yml of a/b"])
+    assert "hunter2" not in str(record)
+    assert record[:4] == ("selfheal", "host a", ["chat"], ["app.cluster.yml of a/b"])

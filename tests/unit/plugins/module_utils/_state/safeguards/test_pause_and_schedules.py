@@ -264,11 +264,44 @@ def test_schedule_with_the_same_nodes_under_another_name_misses_a_maintenance(
     assert (unaware(talk), is_schedule_paused(tmp_path, monkeypatch, **source(NODES))) == ("", is_same)
 
 
-@pytest.mark.parametrize("source", [static, dns])
-@pytest.mark.parametrize(("nodes", "is_renamed"), [(NODES, True), (OTHERS, False)])
-def test_topology_that_has_left_the_file_counts_only_if_it_was_renamed(tmp_path, source, nodes, is_renamed):
+@pytest.mark.parametrize(
+    ("source", "nodes", "expected"),
+    [
+        (static, NODES, "no longer exists"),
+        (static, OTHERS, None),
+        (dns, NODES, "no longer exists"),
+        (dns, OTHERS, "If the schedule manages"),
+    ],
+)
+def test_topology_that_has_left_the_file_may_have_been_renamed(tmp_path, source, nodes, expected):
     schedule(tmp_path, File(tmp_path / "app.cluster.yml", **source(NODES)), "AWX")
-    assert bool(unaware(File(tmp_path / "app.cluster.yml", nodes, "talk", **source(nodes)))) == is_renamed
+    refusal = unaware(File(tmp_path / "app.cluster.yml", nodes, "talk", **source(nodes)))
+    assert re.findall("no longer exists|If the schedule manages", refusal)[-1:] == [*filter(None, [expected])]
+
+
+def test_deleted_topology_is_not_mistaken_for_one_that_the_schedule_has_too(tmp_path, monkeypatch):
+    file = File(tmp_path / "app.cluster.yml")
+    install(tmp_path, ["chat", "web"], [file.path])
+    assert not is_schedule_paused(tmp_path, monkeypatch)
+    assert not unaware(file)
+
+
+@pytest.mark.parametrize("query", ["{{ x }}.new", "{{ y }}", "s.test"])
+def test_edit_of_a_template_does_not_hide_the_schedule(tmp_path, query):
+    production = template(tmp_path, NODES, dns)
+    schedule(tmp_path, production, "host web1", trial(production))
+    edited = File(production.path, **dns(OTHERS))
+    edited.path.write_text(json.dumps({"topologies": {"chat": {"strategy": "dns", "config": {"query": query}}}}))
+    assert unaware(edited)
+    assert not unaware(File(tmp_path / "staging.cluster.yml", OTHERS, **dns(OTHERS)))
+
+
+def test_trial_shows_the_pause_in_an_encrypted_file(tmp_path):
+    file = File(tmp_path / "app.cluster.yml", paused_until="2100-01-01T00:00:00Z")
+    file.path.write_text("$ANSIBLE_VAULT;1.1;AES256\n3132")
+    for tried, is_refused in (({}, True), (trial(file), False)):
+        ScheduledTopologies("nightly", "host web1", [str(file.path)], ["chat"], tried).keep_record(True)
+        assert bool(unaware(file)) == is_refused
 
 
 def test_pause_must_outlast_the_maintenance(tmp_path, monkeypatch):
