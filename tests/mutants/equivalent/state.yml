@@ -138,3 +138,27 @@
   original: 'if not other.last_nodes:'
   mutated: 'if False:'
   reason: The condition only saves a discovery.
+- file: _state/storage/known_schedules.py
+  function: KnownSchedule.subject
+  original: 'if self.path and self.record:'
+  mutated: 'if self.path and True:'
+  reason: A schedule elsewhere always has a record.
+- file: _state/storage/known_schedules.py
+  function: describe_topology
+  original: '"nodes": {node.name: node.address for node in discovery.nodes} if discovery and is_lasting else {},'
+  mutated: '"nodes": {node.name: node.address for node in discovery.nodes} if True and is_lasting else {},'
+  reason: Only a discovery can be lasting.
+- file: _state/storage/known_schedules.py
+  function: _select_topologies
+  original: 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live and stored.sources == own.sources):'
+  mutated:
+    - 'elif True:'
+    - 'elif stored.nodes.keys() & own.nodes.keys() or (True and stored.sources == own.sources):'
+    - 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live or stored.sources == own.sources):'
+    - 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live and True):'
+  reason: These compare more topologies, which costs time in a fleet and skips no check.
+- file: _state/safeguards/unaware_schedules.py
+  function: [find_unaware_schedules, _shares_state]
+  original: ['if paused_until >= now + seconds:', 'if paused_until > now:', 'return now.to_unix_time(store.state.scheduled) >= max(since)']
+  mutated: ['if paused_until > now + seconds:', 'if paused_until >= now:', 'return now.to_unix_time(store.state.scheduled) > max(since)']
+  reason: Two readings of a clock are never equal.

@@ -68,7 +68,7 @@ def _is_uninstalled(schedule: KnownSchedule) -> bool:
     """Return True for the leftover record of a schedule on this host that another user has removed."""
     record = schedule.record
     is_for_this_host = record and record.place == "host localhost" and record.controller in ("", socket.gethostname())
-    return bool(schedule.path and is_for_this_host and schedule.name not in schedules.list_schedules())
+    return bool(schedule.path and is_for_this_host)
 
 
 def _shares_state(schedule: KnownSchedule, store: StateStore) -> bool:

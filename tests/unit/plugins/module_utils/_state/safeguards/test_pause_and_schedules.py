@@ -24,7 +24,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.kn
     describe_for_record,
     describe_topology,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.sameness import Likeness
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State, encode_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies
@@ -438,3 +440,49 @@ def test_record_has_no_secret(tmp_path):
     schedule(tmp_path, File(tmp_path / "app.cluster.yml", **secrets))
     assert schedules.read_public_record("nightly").describe("chat").sources
     assert "hidden" not in (tmp_path / "etc-nightly.json").read_text()
+
+
+def test_schedule_is_found_behind_others_and_before_its_first_state(tmp_path, monkeypatch):
+    monkeypatch.setattr(schedules, "SCHEDULE_DIRECTORIES", (f"{tmp_path}/systemd/{{}}", f"{tmp_path}/var/{{}}"))
+    file = File(tmp_path / "app.cluster.yml")
+    schedule(tmp_path, file)
+    for directory in ("etc/a", "var/a", "var/nightly"):  # release 1 has installed a, with other topologies
+        (tmp_path / directory).mkdir(parents=True)
+    assert unaware(file).startswith(f"the schedule 'nightly' on {socket.gethostname()} uses")
+    assert not is_schedule_paused(tmp_path, monkeypatch)
+    (tmp_path / "var/nightly/chat-0").mkdir()
+    assert not unaware(file)
+
+
+def test_run_does_not_look_for_the_state_of_a_schedule_with_another_name(tmp_path):
+    schedule(tmp_path, File(tmp_path / "a.cluster.yml"))
+    assert File(tmp_path / "b.cluster.yml", name="talk").open_state().problems == []
+
+
+def test_encrypted_file_may_be_that_of_the_schedule(tmp_path):
+    schedule(tmp_path, File(tmp_path / "a.cluster.yml", **command(NODES)))
+    file = File(tmp_path / "b.cluster.yml", **command(NODES))
+    file.path.write_text("$ANSIBLE_VAULT;1.1;AES256\n3132")
+    assert unaware(file)
+
+
+def test_pause_without_nodes_counts_for_the_schedule_here_but_not_for_the_next(tmp_path):
+    file = File(tmp_path / "app.cluster.yml", strategy="command", config={"argv": ["false"]})
+    for place in ("host localhost", "AWX"):
+        schedule(tmp_path, file, place)
+    state = file.open_state()
+    notice = State("chat", pause=Pause(time.time() + 2 * HOUR))
+    schedules.notice_path("nightly", state.location).write_bytes(encode_state(notice, now()))
+    assert re.findall(r"the schedule 'nightly' (\S+)", unaware(file)) == ["(AWX)"]
+
+
+def test_equal_directory_on_another_host_is_another_state(tmp_path, monkeypatch):
+    file = File(tmp_path / "app.cluster.yml", memory=str(tmp_path / "own"))
+    written = json.loads(file.path.read_text())["topologies"]["chat"]
+    file.path.write_text(json.dumps({"topologies": {"chat": {**written, "memory": file.memory}}}))
+    schedule(tmp_path, file, "host web1")
+    assert unaware(file)
+    run_as_schedule(file, -0.1)  # both hosts mount the directory
+    time.sleep(0.2)
+    assert not is_schedule_paused(tmp_path, monkeypatch)  # leaves a newer state of an uninstalled schedule here
+    assert not unaware(file)
