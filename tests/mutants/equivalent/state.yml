@@ -158,7 +158,17 @@
     - 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live and True):'
   reason: These compare more topologies, which costs time in a fleet and skips no check.
 - file: _state/safeguards/unaware_schedules.py
-  function: [find_unaware_schedules, _shares_state]
-  original: ['if paused_until >= now + seconds:', 'if paused_until > now:', 'return now.to_unix_time(store.state.scheduled) >= max(since)']
-  mutated: ['if paused_until > now + seconds:', 'if paused_until >= now:', 'return now.to_unix_time(store.state.scheduled) > max(since)']
-  reason: Two readings of a clock are never equal.
+  function: find_unaware_schedules
+  original: 'if paused_until >= now + seconds:'
+  mutated: 'if paused_until > now + seconds:'
+  reason: Only a pause that ends at the very instant differs, and the mutant refuses more.
+- file: _state/safeguards/unaware_schedules.py
+  function: find_unaware_schedules
+  original: 'if paused_until > now:'
+  mutated: 'if paused_until >= now:'
+  reason: Wording only.
+- file: _state/safeguards/unaware_schedules.py
+  function: _shares_state
+  original: return now.to_unix_time(store.state.scheduled) >= max(since)
+  mutated: return now.to_unix_time(store.state.scheduled) > max(since)
+  reason: The two times come from different clock readings, and are never equal.

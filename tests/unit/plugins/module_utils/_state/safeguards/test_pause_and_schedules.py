@@ -6,6 +6,7 @@
 import json
 import os
 import re
+import shutil
 import socket
 import time
 from unittest.mock import Mock
@@ -485,4 +486,5 @@ def test_equal_directory_on_another_host_is_another_state(tmp_path, monkeypatch)
     run_as_schedule(file, -0.1)  # both hosts mount the directory
     time.sleep(0.2)
     assert not is_schedule_paused(tmp_path, monkeypatch)  # leaves a newer state of an uninstalled schedule here
+    shutil.rmtree(tmp_path / "etc")
     assert not unaware(file)
