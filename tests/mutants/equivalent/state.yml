@@ -172,3 +172,8 @@
   original: return now.to_unix_time(store.state.scheduled) >= max(since)
   mutated: return now.to_unix_time(store.state.scheduled) > max(since)
   reason: The two times come from different clock readings, and are never equal.
+- file: _state/storage/known_schedules.py
+  function: find_schedules_here
+  original: continue
+  mutated: break
+  reason: A schedule without a record is compared under one name only.

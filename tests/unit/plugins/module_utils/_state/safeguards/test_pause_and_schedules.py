@@ -456,8 +456,8 @@ def test_schedule_is_found_behind_others_and_before_its_first_state(tmp_path, mo
 
 
 def test_run_does_not_look_for_the_state_of_a_schedule_with_another_name(tmp_path):
-    schedule(tmp_path, File(tmp_path / "a.cluster.yml"))
-    assert File(tmp_path / "b.cluster.yml", name="talk").open_state().problems == []
+    schedule(tmp_path, File(tmp_path / "a.cluster.yml", **dns(NODES)))
+    assert File(tmp_path / "a.cluster.yml", name="talk", **dns(NODES)).open_state().problems == []
 
 
 def test_encrypted_file_may_be_that_of_the_schedule(tmp_path):
