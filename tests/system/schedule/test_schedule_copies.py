@@ -60,7 +60,7 @@ def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_me
         assert "chat whole" in scheduled_run(schedule), "the previous schedule is still installed"
         assert is_whole(nodes)
 
-        assert changed(install(schedule, retried, schedule_make_current="true")) == 3
+        assert changed(install(schedule, retried, schedule_make_current="true")) == 4
         assert "chat whole" in scheduled_run(schedule)
         assert is_whole(nodes[:3])
         again = install(schedule, retried)
@@ -76,7 +76,7 @@ def test_list_without_git_becomes_current_once_it_omits_no_running_member(tmp_pa
         assert f"It omits running members: {nodes[2].name}." in refuse(schedule, shorter)
         nodes[2].kill()
         run = install(schedule, shorter)
-        assert (changed(run), WARNING in run.output, "behind" in run.text) == (2, False, False)
+        assert (changed(run), WARNING in run.output, "behind" in run.text) == (3, False, False)
         assert "chat whole" in scheduled_run(schedule)
 
 
