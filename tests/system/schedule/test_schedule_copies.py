@@ -60,7 +60,7 @@ def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_me
         assert "chat whole" in scheduled_run(schedule), "the previous schedule is still installed"
         assert is_whole(nodes)
 
-        assert changed(install(schedule, retried, schedule_make_current="true")) == 4
+        assert changed(install(schedule, retried, schedule_make_current="true")) == 3
         assert "chat whole" in scheduled_run(schedule)
         assert is_whole(nodes[:3])
         again = install(schedule, retried)

@@ -488,3 +488,10 @@ def test_equal_directory_on_another_host_is_another_state(tmp_path, monkeypatch)
     assert not is_schedule_paused(tmp_path, monkeypatch)  # leaves a newer state of an uninstalled schedule here
     shutil.rmtree(tmp_path / "etc")
     assert not unaware(file)
+
+
+@pytest.mark.parametrize("source", SOURCES)
+def test_trial_does_not_change_the_record_of_a_file_without_templates(tmp_path, source):
+    file = File(tmp_path / "app.cluster.yml", **source(NODES))
+    records = [ScheduledTopologies("one", "host a", [str(file.path)], (), tried).record for tried in ({}, trial(file))]
+    assert records[0] == records[1]
