@@ -54,7 +54,7 @@ def test_cron_job_runs_the_project_and_survives_a_failed_trial(tmp_path: Path) -
         assert run.code
         assert "could not read the cluster: topology 'web': discovery failed" in run.text
         assert "-e schedule_trial=false" in run.text
-        assert changed(schedule.apply(schedule_trial="false")) == 1
+        assert changed(schedule.apply(schedule_trial="false")) == 2, "the project and the record"
         assert not host.exists(f"{CONFIG_DIR}/inventory/old")
         assert not host.exists(f"{CONFIG_DIR}/data")
 
