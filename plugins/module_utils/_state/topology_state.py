@@ -24,7 +24,6 @@ from .events.schedule_health import ScheduleHealth
 from .recorder import Recorder
 from .rules.readings import ProjectCopy
 from .safeguards.claims import OtherTopologyNodeFinder
-from .safeguards.definitions import read_definition
 from .safeguards.evictions import Evictions
 from .safeguards.holds import Holds
 from .safeguards.intents import MembershipChangeState
@@ -34,6 +33,7 @@ from .safeguards.processes import MemberProcesses
 from .safeguards.prune_budget import PruneBudget
 from .storage.backend import Lock, StateBackend, StateError
 from .storage.clock import ClockReading, iso_time, now
+from .storage.definitions import read_definition
 from .storage.directory import check_directory, check_free_space
 from .storage.jobs import (
     SCHEDULE_VARIABLE,
@@ -43,6 +43,7 @@ from .storage.jobs import (
     topologies_to_make_current,
 )
 from .storage.known_nodes import KnownNode, KnownNodes
+from .storage.known_schedules import describe_for_record
 from .storage.location import StateLocation, describe_unseen_maintenance, locate_state, turns_state_off
 from .storage.namesakes import ListedCluster
 from .storage.schedules import HOMES
@@ -126,6 +127,7 @@ class TopologyState:
         names = {name: observation.name_in_source(name, state.known_nodes.source_names) for name in observation.members}
         absences = {name: state.polls.missing.get(listed_as) for name, listed_as in sorted(names.items())}
         return {
+            **describe_for_record(self.pause.cluster, discovery),
             "folder": None if self.store.is_remote else self.location,
             "location": self.location,
             "lasts": self.lasts,

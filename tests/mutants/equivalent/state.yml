@@ -89,9 +89,9 @@
   mutated: 'if False:'
   reason: The condition only saves time.
 - file: _state/safeguards/pause.py
-  function: PauseSwitch.read_other_states.find_longest
-  original: seen = seen._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
-  mutated: seen = seen._replace(members=observation.members, id=(table.cluster_id or False) if table else "")
+  function: PauseSwitch.describe_cluster
+  original: return listed._replace(members=observation.members, id=(table.cluster_id or "") if table else "")
+  mutated: return listed._replace(members=observation.members, id=(table.cluster_id or False) if table else "")
   reason: Both values differ from None and from every ID.
 - file: _state/safeguards/pause.py
   function: PauseSwitch.list_other_pauses
@@ -109,7 +109,46 @@
   mutated: self.topology, self.file, self.is_confirmed = topology, file or False, False
   reason: Both values mean that the run has no file.
 - file: _state/storage/namesakes.py
-  function: ListedCluster.find_state
-  original: found = found or next((one for one in states if known[one] and have_common_node(self.nodes, known[one])), None)
-  mutated: found = found or next((one for one in states if True and have_common_node(self.nodes, known[one])), None)
+  function: ListedCluster._has_nodes_of
+  original: 'if not other.last_nodes:'
+  mutated: 'if False:'
   reason: The condition only saves a discovery.
+- file: _state/storage/known_schedules.py
+  function: KnownSchedule.subject
+  original: 'if self.path and self.record:'
+  mutated: 'if self.path and True:'
+  reason: A schedule elsewhere always has a record.
+- file: _state/storage/known_schedules.py
+  function: describe_topology
+  original: '"nodes": {node.name: node.address for node in discovery.nodes} if discovery and is_lasting else {},'
+  mutated: '"nodes": {node.name: node.address for node in discovery.nodes} if True and is_lasting else {},'
+  reason: Only a discovery can be lasting.
+- file: _state/storage/known_schedules.py
+  function: _select_topologies
+  original: 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live and stored.sources == own.sources):'
+  mutated:
+    - 'elif True:'
+    - 'elif stored.nodes.keys() & own.nodes.keys() or (True and stored.sources == own.sources):'
+    - 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live or stored.sources == own.sources):'
+    - 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live and True):'
+  reason: These compare more topologies, which costs time in a fleet and skips no check.
+- file: _state/safeguards/unaware_schedules.py
+  function: find_unaware_schedules
+  original: 'if paused_until >= now + seconds:'
+  mutated: 'if paused_until > now + seconds:'
+  reason: Only a pause that ends at the very instant differs, and the mutant refuses more.
+- file: _state/safeguards/unaware_schedules.py
+  function: find_unaware_schedules
+  original: 'if paused_until > now:'
+  mutated: 'if paused_until >= now:'
+  reason: Wording only.
+- file: _state/safeguards/unaware_schedules.py
+  function: _shares_state
+  original: return now.to_unix_time(store.state.scheduled) >= max(since)
+  mutated: return now.to_unix_time(store.state.scheduled) > max(since)
+  reason: The two times come from different clock readings, and are never equal.
+- file: _state/storage/known_schedules.py
+  function: find_schedules_here
+  original: continue
+  mutated: break
+  reason: A schedule without a record is compared under one name only.

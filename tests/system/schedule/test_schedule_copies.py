@@ -76,7 +76,7 @@ def test_list_without_git_becomes_current_once_it_omits_no_running_member(tmp_pa
         assert f"It omits running members: {nodes[2].name}." in refuse(schedule, shorter)
         nodes[2].kill()
         run = install(schedule, shorter)
-        assert (changed(run), WARNING in run.output, "behind" in run.text) == (2, False, False)
+        assert (changed(run), WARNING in run.output, "behind" in run.text) == (3, False, False)
         assert "chat whole" in scheduled_run(schedule)
 
 
