@@ -6,7 +6,13 @@ breaking_changes:
   - >-
     maintenance, rolling - refuse to stop a node that runs CouchDB, because nodes without volumes lost most documents. If each node has
     a lasting volume, add ``unchecked:*`` to ``policy.accept_loss``.
+  - >-
+    rolling playbook - refuses to start if a task may reboot a machine whose members can never all stop. It only warned. Restart only
+    the service, or skip these members.
 bugfixes:
+  - >-
+    maintenance, rolling - a member that was ready before its maintenance is back only when the source calls it ready again. A pod
+    counted as back as soon as it was linked, which could leave an application without a ready pod.
   - >-
     check, converge, status - fail if one of several cluster files cannot be read. They still work on the other files.
   - >-

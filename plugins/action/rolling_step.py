@@ -99,6 +99,7 @@ class ActionModule(ActionBase):
         tests_connection = not (self._task.check_mode or selects_tags) and tasks.begins_on_member_host()
         self._plan = {**self._plan_steps(read[0], read[1]["nodes"]), "tests_connection": tests_connection}
         self._plan["always_restarts"] = tasks.has_unreported_restart and not selects_tags
+        self._plan["reboot_task"] = tasks.reboot_task
         table = read[0]["table"]
         self._plan["before"] = table and {
             "tolerance": table["tolerance"],
@@ -116,7 +117,7 @@ class ActionModule(ActionBase):
         """Wait for the return of the previous member, and then until the next member may stop."""
         if not self._end_visit():
             return self._describe_failure()
-        step = self._plan["steps"][len(self._visits)]
+        step, *later = self._plan["steps"][len(self._visits) :]
         begin = self._maintain(
             step,
             state="present",
@@ -124,6 +125,7 @@ class ActionModule(ActionBase):
             force=self._resolve("rolling_force"),
             will_return=self._plan["will_return"],
             rolling=RUNNING,
+            progress={"reboot_task": self._plan["reboot_task"], "later": [one["name"] for one in later]},
         )
         self._visits.append({"begin": begin})
         stats = self._record_progress()

@@ -315,6 +315,8 @@ def run_module(request: CommandRequest) -> ModuleResult:
         bool(params["progress"].get("changed")),
         params["progress"].get("run_ids", {}),
         params["progress"].get("inventories", ()),
+        params["progress"].get("reboot_task", ""),
+        params["progress"].get("later", ()),
     )
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
     state = open_state(topology, params["memory"], cluster_file=params["progress"].get("cluster_file"))

@@ -37,6 +37,7 @@ class Beginning:
         """Wait until the members can stop safely, record the maintenance, hand over their work, and check again."""
         session, request, outcome = self._session, self._session.request, self._session.outcome
         self._check_schedules(poll)
+        self._check_reboots(poll, members)
         is_recorded = False
         while True:
             if not is_recorded:
@@ -88,6 +89,18 @@ class Beginning:
         if found and request.rolling:
             raise RoundAborted(". ".join(dict.fromkeys(f"{one.cause}. {one.remedy}" for one in found)))
         self._session.outcome.findings += [Finding(one.cause, Code.STATE_NOT_SHARED, one.remedy) for one in found]
+
+    def _check_reboots(self, poll: ClusterPoll, members: Selection) -> None:
+        """Fail before the first stop if the tasks may reboot a machine whose members can never all stop."""
+        request, rules = self._session.request, poll.rules
+        for names in members.rebooted if not request.force else ():
+            why = rules.why_members_can_never_stop_together(set(names))
+            if why and any(one.code != Reason.MAINTENANCE for one in rules.may_stop(*names).obstacles):
+                raise RoundAborted(
+                    f"{abbreviate_names(names)} run on one machine, and cannot all stop: {why}. But "
+                    f"{request.reboot_task} may reboot that machine, so no member was stopped for it. Restart only the "
+                    f"service, move members to other machines, or leave these out: -e rolling_skip={','.join(names)}"
+                )
 
     async def _fail_if_play_would_wait_for_itself(self, poll: ClusterPoll, members: Selection) -> None:
         """Fail at once if the play's hosts move in step, and would wait for a maintenance that only they can end."""
@@ -152,6 +165,7 @@ class Beginning:
                     called=request.node,
                     holder=request.holder,
                     voter=poll.should_vote(name),
+                    was_unready=poll.was_unready(name),
                     rolling=request.rolling,
                     run_id=poll.records[name].run_id if name in poll.records else None,
                     is_restart_due=is_restart_due(poll.records.get(name), request, name in members.target_names),
@@ -223,7 +237,8 @@ def _include_neighbours(
         return required, []
     batch = () if keeps_table else _other_members_of_play(required, poll, request)
     why = rules.why_members_can_never_stop_together({*everyone.names, *batch})
-    if not why and all(map(rules.is_down, required.names)):  # nothing may hold up the repair of a member
+    # Only a reboot, which would stop the neighbours too, may hold up the repair of a member.
+    if not (why or request.reboot_task) and all(map(rules.is_down, required.names)):
         why = format_obstacles(rules.may_stop(*everyone.names).obstacles)
     if why:
         return required, [

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from .._drivers.base import Driver
 from .._io.debug_log import log_discovery
 from .._model.errors import RoundAborted
-from .._model.nodes import FAILED, Discovery, pod_of_node
+from .._model.nodes import FAILED, NOT_READY, Discovery, pod_of_node
 from .._model.observation import Observation, without_other_applications
 from .._model.policy import Policy
 from .._model.readiness import ReplicationState
@@ -50,6 +50,13 @@ class ClusterPoll(NamedTuple):
         if not table or table.fails_over:
             return False
         return bool(record and record.voter) or any(entry.name == name for entry in table.voters)
+
+    def is_unready(self, name: str) -> bool:
+        return any(node.name == name and node.state == NOT_READY for node in self.discovery.nodes)
+
+    def was_unready(self, name: str) -> bool:
+        """Return True if the source called the node not ready before its maintenance, as it may a standby."""
+        return self.records[name].was_unready if name in self.records else self.is_unready(name)
 
     def describe_member(self, name: str) -> MaintenanceRecord:
         """Return a record with only the fields that identify a member."""

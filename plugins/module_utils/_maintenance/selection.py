@@ -27,6 +27,7 @@ class Selection(NamedTuple):
     ``current_names``: the name of each of these members in the latest poll.
     ``included``: the neighbours whose maintenance the call begins or ends too.
     ``targets``: the required members that the user's tasks are for.
+    ``rebooted``: the members of each shared machine that the tasks may reboot, in this step or in a later one.
     """
 
     required: tuple[str, ...] = ()
@@ -36,6 +37,7 @@ class Selection(NamedTuple):
     current_names: Mapping[str, str] = frozendict()
     included: tuple[str, ...] = ()
     targets: tuple[str, ...] = ()
+    rebooted: tuple[tuple[str, ...], ...] = ()
 
     @property
     def names(self) -> list[str]:
@@ -82,12 +84,7 @@ def select_members(request: MaintenanceRequest, poll: ClusterPoll, placement: Pl
         _check_selection(request, named, poll, matches)
     calls = {records[name].called for name in named if name in records}
     together = [name for name in natural_sorted(records) if records[name].called in calls]
-    # A member that has left the source and is down will not come back with the machine.
-    neighbours = [
-        name
-        for name in natural_sorted(members_on_same_machine(named, placement.machines))
-        if name in poll.discovery.names or not rules.is_down(name)
-    ]
+    neighbours = _list_machine(named, poll, placement)
     required = tuple(dict.fromkeys((*named, *together, *(neighbours if request.is_machine else ()))))
     own, *others = [set(_matching_members(host, poll, matches)) for host in request.batch or ()] or [set()]
     batch = rules.members.intersection(set().union(*others)) if own.intersection(required) else frozenset()
@@ -96,7 +93,15 @@ def select_members(request: MaintenanceRequest, poll: ClusterPoll, placement: Pl
     # The neighbours' records have the same ``called`` as the record of the member that was meant.
     meant = [name for name in _matching_members(query, poll, matches) if name in named] or named
     targets = required if request.is_machine else tuple(meant)
-    return Selection(required, optional, batch, identities, {name: name for name in identities}, targets=targets)
+    later = (_list_machine([name], poll, placement) for name in request.later if name in placement.machines)
+    rebooted = tuple(one for one in dict.fromkeys((neighbours, *later)) if one[1:]) if request.reboot_task else ()
+    return Selection(required, optional, batch, identities, {name: name for name in identities}, (), targets, rebooted)
+
+
+def _list_machine(members: Sequence[str], poll: ClusterPoll, placement: Placement) -> tuple[str, ...]:
+    """Return the members on the machine of these. One that has left the source and is down will not come back."""
+    names = natural_sorted(members_on_same_machine(members, placement.machines))
+    return tuple(name for name in names if name in poll.discovery.names or not poll.rules.is_down(name))
 
 
 def _recorded_members(query: str, records: Mapping[str, MaintenanceRecord]) -> list[str]:

@@ -31,6 +31,12 @@ _COMMANDS = re.compile(
     r"\s[^;&|\n]*\b(restart|start|stop|reload|reboot|install|upgrade|add)\b)"
 )
 """The same as a command line."""
+_REBOOT = re.compile(
+    r"(?<![\w.-])(reboot|poweroff)(?![\w./-])|(?<![\w.-])shutdown\s+(-\w+\s+)*(-[rhP]|--reboot|now\b|\+\d)"
+)
+"""A command that stops a whole machine, also as an argument of ``ssh`` or ``systemctl``."""
+_HARMLESS = re.compile(r"(-cli|\becho|\bgrep)\b[^;&|\n]*")
+"""The arguments of other commands, as in ``redis-cli shutdown now``."""
 _QUOTED = re.compile(r"""\{\{.*?\}\}|"[^"]*"|'[^']*'|<<.*""", re.DOTALL)
 """The parts of a command line that may be for another machine, as in ``ssh HOST 'a; reboot'``."""
 _SHELLS = ("command", "shell", "raw")
@@ -54,6 +60,13 @@ class FoundTask(NamedTuple):
     @property
     def acts_on_its_machine(self) -> bool:
         return _acts_on_its_machine(self.action, self.options)
+
+    @property
+    def may_reboot(self) -> bool:
+        is_module = (
+            self.action.removeprefix("win_") in ("reboot", "shutdown") or self.options.get("state") == "rebooted"
+        )
+        return is_module or bool(_REBOOT.search(_HARMLESS.sub("", self.command)))
 
 
 class DelegationCheck:

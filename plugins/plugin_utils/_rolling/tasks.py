@@ -66,6 +66,7 @@ class TaskFile:
         check.check_file(Path(self.path))
         refuse_second_restart(check.found)
         self.has_unreported_restart = has_unreported_restart(check.found)
+        self.reboot_task = next((one.subject for one in check.found if one.may_reboot), "")
 
     @property
     def may_have_handlers(self) -> bool:

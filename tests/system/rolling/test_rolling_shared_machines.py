@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Two of four real etcd voters run on one machine, under different names. The source lists only one of the two."""
 
+import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -42,6 +44,22 @@ def test_rolling_does_not_reboot_a_machine_whose_unlisted_member_the_quorum_need
     assert "without kv3 and kv4, 2 of 4 voters would run" in run.text
     assert WARNING in run.text
     assert column(run.stdout, "OUTCOME")["kv3"] != "done"
+
+
+def test_reboot_task_is_refused_before_the_first_member_stops(ansible: Ansible) -> None:
+    addresses = loopback_addresses(2)
+    with etcds(3, addresses=[*addresses, addresses[1]], ports=[2379, 2379, 2479]) as members:
+        write(ansible.home, {"kv": topology(members, [one.address for one in members])}, "kv.cluster.yml")
+        # The command only prints its words.
+        task = {"name": "Patch", "ansible.builtin.command": "printf reboot", "delegate_to": "localhost"}
+        (ansible.home / "patch.yml").write_text(json.dumps([task]))
+        command = ("selfheal.cluster.rolling", "-i", "kv.cluster.yml", "-e", "rolling_tasks=patch.yml")
+        command += ("-e", "rolling_expect_restart=false")
+        run = ansible.playbook(*command)
+        assert (run.code, "TASK [Patch]" in run.output) == (2, False), run.output
+        assert "kv2, kv3 run on one machine" in run.text
+        run = ansible.playbook(*command, "-e", re.findall(r"-e (rolling_skip=[\w,]+)", run.text)[0]).ok()
+        assert column(run.stdout, "OUTCOME")["kv1"] == "done"
 
 
 def test_two_names_for_one_address_are_one_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

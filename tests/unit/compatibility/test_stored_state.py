@@ -105,4 +105,8 @@ def test_state_of_release_2_is_read_and_written_back_whole():
         "app@127.216.0.4",
         "app@127.216.0.1",
     )
-    assert json.loads(encode_state(state, now)) == {**json.loads(written), "never_read": False}
+    assert json.loads(encode_state(state, now)) == {
+        **json.loads(written),
+        "never_read": False,
+        "maintenance_unready": [],
+    }

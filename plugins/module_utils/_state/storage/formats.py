@@ -88,6 +88,7 @@ def _encode_maintenance(records: Mapping[str, MaintenanceRecord], _document: Doc
     return {
         "maintenance": {name: one[:4] for name, one in records.items()},
         "maintenance_voters": [name for name, one in records.items() if one.voter],
+        "maintenance_unready": [name for name, one in records.items() if one.was_unready],
         "maintenance_source": {name: [one.pod, one.listed] for name, one in records.items()},
         "maintenance_rolling": {name: one.rolling for name, one in records.items() if one.rolling},
         "maintenance_process": {name: [one.run_id, one.is_restart_due] for name, one in records.items()},
@@ -96,7 +97,7 @@ def _encode_maintenance(records: Mapping[str, MaintenanceRecord], _document: Doc
 
 def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[str, MaintenanceRecord]:
     codec = record(
-        MaintenanceRecord, NUMBER, TEXT, TEXT, TEXT, TEXT, TEXT, optional(TEXTS), FLAG, TEXT, optional(TEXT), FLAG
+        MaintenanceRecord, NUMBER, TEXT, TEXT, TEXT, TEXT, TEXT, optional(TEXTS), FLAG, TEXT, optional(TEXT), FLAG, FLAG
     )
     sources, voters = stored.get("maintenance_source", {}), stored.get("maintenance_voters", ())
     rolling, processes = stored.get("maintenance_rolling", {}), stored.get("maintenance_process", {})
@@ -109,6 +110,7 @@ def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[s
                 name in voters,
                 rolling.get(name, ""),
                 *processes.get(name, (None, False)),
+                name in stored.get("maintenance_unready", ()),
             ],
             document,
         )

@@ -104,3 +104,24 @@ def test_refusal_names_the_first_restart(load):
 def test_keywords_of_an_include_do_not_hide_an_unreported_restart(load, tmp_path):
     (tmp_path / "post.yml").write_text(json.dumps([POST]))
     assert load({"name": "Restart", "import_tasks": "post.yml"}).has_unreported_restart
+
+
+@pytest.mark.parametrize(
+    ("task", "may_reboot"),
+    [
+        ({"ansible.builtin.reboot": None, "when": "is_needed"}, True),
+        ({"community.general.shutdown": {}}, True),
+        ({"amazon.aws.ec2_instance": {"state": "rebooted"}}, True),
+        (REBOOT, True),
+        ({"shell": "sleep 2 && /sbin/reboot"}, True),
+        ({"command": {"argv": ["systemctl", "poweroff"]}}, True),
+        ({"shell": "ssh db1 'sudo shutdown now'"}, True),
+        (RESTART, False),
+        ({"command": "test -f /var/run/reboot-required"}, False),
+        ({"command": "redis-cli -p 7000 shutdown now"}, False),
+        ({"command": "rabbitmqctl shutdown"}, False),
+        ({"shell": "echo no reboot needed; shutdown -c"}, False),
+    ],
+)
+def test_task_that_may_stop_the_whole_machine_is_found(load, task, may_reboot):
+    assert bool(load(task).reboot_task) == may_reboot

@@ -277,3 +277,22 @@ def test_node_is_connected_and_back_although_another_member_is_silent(tmp_path):
 
     scene = mesh_scene(tmp_path, Cluster([B, C, D], [A]), WithSilentMember)
     assert (codes(scene.end(A)), scene.cluster.peers(A)) == ([], {B, C, D})
+
+
+@pytest.mark.parametrize("is_mesh", [True, False])
+def test_member_is_back_only_when_the_source_calls_it_ready(tmp_path, is_mesh):
+    scene = mesh_scene(tmp_path) if is_mesh else TimedScene(tmp_path)
+    scene.begin(A)
+    scene.states = {A: "not_ready"}
+    scene.begin(A)  # as a resumed run does
+    assert ("does not call it ready" in scene.end(A)["msg"], scene.recorded) == (True, [A])
+    assert "msg" not in scene.end(A, check_mode=True)
+    scene.after(20, scene.states.clear)
+    assert (scene.end(A, wait_timeout=60)["waited"] >= 20, scene.recorded) == (True, [])
+
+
+def test_readiness_is_not_awaited_for_a_standby_or_for_another_member(scene):
+    scene.states = {A: "not_ready"}
+    for name in (A, B):
+        scene.begin(name)
+        assert ("msg" in scene.end(name), scene.recorded) == (False, [])

@@ -104,10 +104,12 @@ class Scene:
         self.runs = Runs(place, cluster or Cluster(), policy=policy)
         self.listed: Sequence[str] = NAMES
         self.addresses: dict[str, str] = {}
+        self.states: dict[str, str] = {}
         self.events: list[str] = []
 
     async def discover(self, *_attempt: float) -> Discovery:
-        return Discovery.complete([Node(name, self.addresses.get(name)) for name in self.listed])
+        nodes = (Node(name, self.addresses.get(name), self.states.get(name, "ready")) for name in self.listed)
+        return Discovery.complete(list(nodes))
 
     async def call(self, node: str, is_present: bool, **options: Any) -> dict[str, Any]:
         request = MaintenanceRequest(node, is_present, **{"wait_timeout": 60.0, **options})
@@ -366,6 +368,29 @@ def test_member_waits_while_a_reboot_of_its_machine_would_lose_the_quorum_unless
     scene.driver.down = {A, E}
     assert "do not reboot" in scene.begin(A)["warnings"][0]
     assert scene.recorded == [A]
+
+
+@pytest.mark.parametrize(
+    ("first", "options", "is_refused"),
+    [
+        pytest.param(A, {}, True, id="its own machine"),
+        pytest.param(E, {"later": [D, C, "gone"]}, True, id="a later machine"),
+        pytest.param(E, {"later": [D]}, False, id="that machine is skipped"),
+        pytest.param(E, {"later": [C], "reboot_task": ""}, False, id="no reboot"),
+        pytest.param(A, {"force": True}, False, id="forced"),
+    ],
+)
+def test_reboot_of_a_machine_that_can_never_stop_is_refused_before_the_first_stop(scene, first, options, is_refused):
+    scene.addresses = dict.fromkeys((A, B, C), "10.0.0.1")
+    result = scene.begin(first, **{"reboot_task": "the task 'Reboot'", **options})
+    assert (f"rolling_skip={A},{B},{C}" in result.get("msg", ""), scene.recorded) == (is_refused, [first][is_refused:])
+
+
+def test_reboot_of_a_machine_that_can_stop_waits_even_to_repair_a_member(scene: Scene) -> None:
+    scene.addresses, scene.driver.down = {A: "10.0.0.1", B: "10.0.0.1"}, {A, E}
+    assert codes(scene.begin(A, reboot_task="a task")) == ["no_quorum"]
+    scene.driver.down = {A}
+    assert (codes(scene.begin(A, reboot_task="a task")), scene.recorded) == ([], [A, B])
 
 
 def test_dead_member_on_the_machine_is_not_awaited_with_another_member(scene: Scene) -> None:
