@@ -302,11 +302,11 @@ policy.prune: Whether to prune members that the source does not list. With V(fal
 policy.prune_live:
   - Whether live members may be pruned. If false, only members that the cluster reports as unreachable are pruned.
   - If it is not set, live members may be pruned only if the driver can undo a disconnect.
-  - A guest, which a generated list has never had, needs V(true). So does a node with Horde.
+  - A guest, which the state has never seen listed, needs V(true). So does a node with Horde.
 policy.prune_unauthoritative:
   - Whether to prune even if the strategy may miss running nodes. This applies to V(gossip).
   - It also lets a schedule whose node list is written in its copy of the project remove a member that it has seen
-    running and that no list has had.
+    running and that no list has had. A guest also needs O(policy.prune_live).
 policy.scope:
   - Patterns for the names of members that may be pruned. They are case-sensitive and may use C(*), C(?) and C([...]).
   - If it is not set, it covers all members of a cluster with a member table. In any other cluster it is

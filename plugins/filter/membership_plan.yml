@@ -47,8 +47,8 @@ DOCUMENTATION:
         - The limits on the plan, with the keys and defaults of O(selfheal.cluster.membership#module:policy).
         - The filter sees only one discovery, so with C(absent_for) above 0 every prune is refused (C(not_yet)). The
           value 0 declares that every answer of the source lists all nodes.
-        - If the discovery is C(generated), a live member is pruned only with C(absent_for=0) and C(prune_live=true),
-          because the filter cannot know whether the source has ever listed it.
+        - A live member of a mesh is a C(guest) and stays, because the filter cannot know whether the source has ever
+          listed it. To prune it, set C(prune_live=true), and for a C(generated) discovery also C(absent_for=0).
       type: dict
       default: {}
     facts:

@@ -384,8 +384,8 @@ islands:
   sample:
     - [chat@10.0.0.1, chat@10.0.0.2]
 removable:
-  description: The refused members that a run would remove if its option C(remove) named them. A member that has an ID
-    is given by that ID.
+  description: The refused members and the guests that a run would remove if its option C(remove) named them. A member
+    that has an ID is given by that ID.
   returned: always
   type: list
   elements: str

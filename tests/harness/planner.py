@@ -3,9 +3,30 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The planner, for tests that have no stored state."""
 
-from functools import partial
+from collections.abc import Sequence
+from dataclasses import replace
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner import plan as planner
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE, ChangeBlockers
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
-plan = partial(planner.plan, gates=NO_STORED_STATE)
+
+def plan(
+    discovery: Discovery,
+    observation: Observation,
+    policy: Policy,
+    rules: Rules,
+    earlier: Sequence[Discovery] = (),
+    recently_pruned: frozenset[str] = frozenset(),
+    absence: AbsenceEvidence | None = None,
+    *,
+    gates: ChangeBlockers = NO_STORED_STATE,
+    guests: frozenset[str] = frozenset(),
+) -> Plan:
+    """Plan for a cluster whose members, except ``guests``, were all listed at some time."""
+    absence = replace(absence or AbsenceEvidence(), once_listed=observation.members - guests)
+    return planner.plan(discovery, observation, policy, rules, earlier, recently_pruned, absence, gates=gates)

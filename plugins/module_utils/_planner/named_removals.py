@@ -63,8 +63,9 @@ def explain_kept_members(
 def find_removable_members(
     planned: Plan, observation: Observation, policy: Policy, plan_with: Callable[[Policy], Plan]
 ) -> list[str]:
-    """Return the ID or name of each refused member that a run would remove if the option ``remove`` named them all."""
+    """Return the ID or name of each guest and refused member that a run would remove if ``remove`` named them all."""
     refused = {one.node for one in planned.refusals if one.refused == PRUNE and one.reason in OVERRIDABLE_REFUSALS}
+    refused.update(one.node for one in planned.actions if one.reason == Reason.GUEST)
     if not refused or policy.remove is not None:
         return []
     named = plan_with(replace(policy, confirmations=1, remove=tuple(map(observation.member_key, refused))))

@@ -18,7 +18,7 @@ from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules, escape_data_name, is_data_loss_accepted
-from .prune import OVERRIDABLE_REFUSALS, refuse_if_source_lists_minority
+from .prune import OVERRIDABLE_REFUSALS, may_prune_running_members, refuse_if_source_lists_minority
 
 _MOST_MEMBERS = 10
 """Each member costs a few plans, and a person does not decide about more at once."""
@@ -55,8 +55,11 @@ def explain_obstacles(
 
     :param given: the run's own ``policy_override`` and ``driver_override``, which the next run needs too.
     """
-    _policy, observation, rules = inputs
-    refused = [one for one in planned.refusals if _may_have_override(one, rules)][:_MOST_MEMBERS]
+    policy, observation, rules = inputs
+    refused = [one for one in planned.refusals if _may_have_override(one, rules)]
+    if not may_prune_running_members(policy, rules):  # a guest's name is then not enough
+        refused += (one._replace(kind=REFUSE, refused=PRUNE) for one in planned.actions if one.reason == Reason.GUEST)
+    del refused[_MOST_MEMBERS:]
     if not refused:
         return planned, []
     removals = [one for one in refused if one.refused == PRUNE]

@@ -23,13 +23,10 @@ from .protection import is_protected
 _DELETE_DATABASE_ADVICE = (
     ". Delete the member's database before you start it again, or it will rejoin the cluster by itself"
 )
-_GUEST = (
-    "the node runs, and no run has seen it in the source, so it stays as a guest. If it should leave, stop it, or name "
-    "it in converge_remove"
-)
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
 OVERRIDABLE_REFUSALS = (
+    Reason.GUEST,
     Reason.MAX_PRUNE,
     Reason.NEVER_LISTED,
     Reason.NO_MEMORY,
@@ -73,7 +70,7 @@ def prune_actions(
     for name in undesired:
         verdict = (
             _keep_if_exempt(name, observation, policy)
-            or (Action(KEEP, name, Reason.GUEST, detail=_GUEST) if name in guests else None)
+            or (_keep_guest(name, discovery, absence) if name in guests else None)
             or _keep_during_handover(name, policy, absence)
             or _refuse_unless_named(name, observation, policy)
             or (_refuse_prune(name, kept[name].code, kept[name].cause) if name in kept else None)
@@ -186,13 +183,28 @@ def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Acti
 def _find_guests(
     discovery: Discovery, observation: Observation, policy: Policy, rules: Rules, absence: AbsenceEvidence
 ) -> frozenset[str]:
-    """Return the running nodes of a mesh that a generated list has never had, unless a person has said they may go."""
+    """Return the running nodes of a mesh that this state has never seen listed, unless a person allows removal."""
     if not rules.is_mesh or policy.prune_live:
         return frozenset()
     unknown = observation.responding_or_linked_nodes.difference(
         discovery.names, absence.once_listed, policy.remove or ()
     )
-    return frozenset(name for name in unknown if discovery.may_generate(name) and not is_in_database(name, observation))
+    return frozenset(name for name in unknown if not is_in_database(name, observation))
+
+
+def _keep_guest(name: str, discovery: Discovery, absence: AbsenceEvidence) -> Action:
+    if not (absence.clock or absence.state_problem):
+        detail = (
+            "the node runs, and no state shows that the source has ever listed it, so it stays as a guest. If it "
+            "should leave, stop it. To prune every running node that the source omits, set policy.prune_live: true"
+        )
+    else:
+        outdated = "" if discovery.may_generate(name) else "If a colleague has added it, update your node list. "
+        detail = (
+            "the node runs, and no run with this state has seen it in the source, so it stays as a guest. "
+            f"{outdated}If it should leave, stop it, or name it in converge_remove"
+        )
+    return Action(KEEP, name, Reason.GUEST, detail=detail)
 
 
 def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Action | None:
@@ -318,7 +330,7 @@ def _refuse_if_cluster_state_forbids_prune(
     if name not in observation.responding_or_linked_nodes:
         # For a member table, the rules have already checked that a majority of voters is running and agrees.
         return None if rules.keeps_table else _refuse_without_majority(name, discovery, observation)
-    if not (rules.reversible if policy.prune_live is None else policy.prune_live):
+    if not may_prune_running_members(policy, rules):
         return _refuse_prune(
             name,
             Reason.PRUNE_LIVE,
@@ -332,6 +344,10 @@ def _refuse_if_cluster_state_forbids_prune(
             "This clears when it responds or the other members drop it",
         )
     return None
+
+
+def may_prune_running_members(policy: Policy, rules: Rules) -> bool:
+    return rules.reversible if policy.prune_live is None else policy.prune_live
 
 
 def _refuse_if_unreachable_node_matches(name: str, observation: Observation, aliases: AliasIndex) -> Action | None:

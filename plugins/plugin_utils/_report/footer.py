@@ -60,9 +60,9 @@ def _describe_versions(results: Sequence[TopologyResult]) -> str:
 
 
 def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]) -> Iterator[TableLine]:
-    """Yield, for each topology, the commands that override its refusals. They are never wrapped."""
+    """Yield, for each topology, the commands that override its refusals or remove its guests. They are never wrapped."""
     for result in latest_results_by_name(results):
-        keys = [key for key in result.data["removable"] if _PLAIN_NAME.fullmatch(key)]
+        keys = [key for key in result.awaiting_approval if _PLAIN_NAME.fullmatch(key)]
         is_deploy = result.verdict == Verdict.CHANGING and not result.table  # the old nodes stop by themselves
         names = {member["id"]: member["name"] for member in result.table.members} if result.table else {}
         overridden = {node for one in result.data["overrides"] for node in one["nodes"]}
@@ -71,6 +71,11 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
             members = result.abbreviate_display_names(names.get(key, key) for key in keys)
             how = _describe_run(result.topology, variables, f"converge_remove={','.join(keys)}", "remove")
             yield TableLine(make_printable(f"To remove {members} from {result.topology} now, {how}"), NOTICE)
+        guests = [key for key in result.data["removable"] if key in result.guests and _PLAIN_NAME.fullmatch(key)]
+        if guests and not is_deploy:
+            members = f"the guest{'s' * (len(guests) > 1)} {result.abbreviate_display_names(guests)}"
+            how = _describe_run(result.topology, variables, f"converge_remove={','.join(guests)}", "")
+            yield TableLine(make_printable(f"To remove {members} from {result.topology}, {how}"), NOTICE)
         for one in result.data["overrides"] if not is_deploy else ():
             operation = "make_current" if one["reason"] == Reason.SUPERSEDED else ""
             how = _describe_run(result.topology, variables, one["variables"], operation)

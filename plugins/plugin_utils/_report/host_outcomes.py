@@ -112,7 +112,7 @@ def removals_for_approval(results: Sequence[TopologyResult]) -> dict[str, Any]:
     ``removals`` describes them for the approver, and is also published for AWX's notifications.
     The task fails if there are none, because a workflow can branch only on a job's success.
     """
-    members = {one.topology: list(map(escape_templates, keys)) for one in results if (keys := one.data["removable"])}
+    members = {one.topology: list(map(escape_templates, keys)) for one in results if (keys := one.awaiting_approval)}
     if not members:
         return {"failed": True, "msg": "No removal is waiting for approval"}
     lines = [make_printable(line, " ") for one in results for line in _describe_removals(one)]
@@ -124,7 +124,7 @@ def _describe_removals(one: TopologyResult) -> Iterator[str]:
     """Yield the name of each removable member, why it would leave, and why no run has removed it."""
     names = {member["id"]: member["name"] for member in one.table.members} if one.table else {}
     refusals = {row.node: row.reason for row in one.refused if row.action == PRUNE}
-    for key in one.data["removable"]:
+    for key in one.awaiting_approval:
         name = names.get(key, key)
         facts = [f"ID {key}"] if key != name else []
         facts.append("still listed by the source" if name in one.desired else "not listed by the source")

@@ -133,6 +133,15 @@ class TopologyResult:
         return list(findings_in_result(self.data["findings"]))
 
     @cached_property
+    def guests(self) -> frozenset[str]:
+        return frozenset(name for one in self.findings if one.code == Code.GUESTS for name in one.nodes)
+
+    @property
+    def awaiting_approval(self) -> list[str]:
+        """The IDs or names of the removable members, except guests, which an approval must not take along."""
+        return [key for key in self.data["removable"] if key not in self.guests]
+
+    @cached_property
     def unreachable_findings(self) -> Sequence[Finding]:
         """Why the nodes in ``unreachable_nodes`` could not be queried, even if the result lacks their findings."""
         found = [one for one in self.findings if is_about_unreachable_nodes(one)]

@@ -210,7 +210,7 @@ REASONS: dict[str, str] = {
     Reason.DATA: "the change would lose data, or leave it on a node that cannot serve it",
     Reason.DRAIN: "the member is running, and policy.drain is false",
     Reason.EMPTY: "the source lists no nodes, which may mean that the source is faulty",
-    Reason.GUEST: "the node runs, and the source has never listed it",
+    Reason.GUEST: "the node runs, and this state has never seen it listed",
     Reason.HANDOVER: "the member has left the source, and stays linked for policy.handover_for",
     Reason.HELD: "this step did harm in an earlier run",
     Reason.ISLAND: "the node is not connected to the largest group of members",

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A generated list speaks only for the running nodes that it has had, and only after a delay."""
+"""A list speaks only for the running nodes that it has had, and a generated list only after a delay."""
 
 from dataclasses import replace
 
@@ -18,7 +18,7 @@ from tests.harness.planner import plan
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, pruned, refusals
 
-from .plans import IRREVERSIBLE, PAIRWISE, discovered, mesh, name, names, seen_down
+from .plans import AT_ONCE, IRREVERSIBLE, PAIRWISE, discovered, mesh, name, names, seen_down
 
 THREE, FOUR = names(1, 2, 3), names(1, 2, 3, 4)
 NO_DELAY = {"absent_for": 0}
@@ -30,7 +30,7 @@ def generated(listed):
 
 def fates(discovery, observation, rules=PAIRWISE, known=(), **options):
     policy = parse_policy({"scope": ["app@*"], "confirmations": 1, **NO_DELAY, **options}, {})
-    actions = plan(discovery, observation, policy, rules, absence=AbsenceEvidence(once_listed=names(*known))).actions
+    actions = plan(discovery, observation, policy, rules, guests=observation.members - names(*known)).actions
     return {one.node: one.reason for one in actions if one.node not in discovery.names}
 
 
@@ -46,10 +46,12 @@ def guests(result):
         (generated(THREE), {"prune_live": True}, "not_desired"),
         (generated(THREE), {"known": [4]}, "not_desired"),
         (generated(THREE), {"rules": replace(PAIRWISE, comes_back=True)}, "not_desired"),
-        (discovered(1, 2, 3), {}, "not_desired"),
+        (discovered(1, 2, 3), {}, "guest"),
+        (discovered(1, 2, 3), {"known": [4]}, "not_desired"),
+        (discovered(1, 2, 3), {"prune_live": True}, "not_desired"),
     ],
 )
-def test_running_node_of_a_mesh_that_a_generated_list_never_had_is_a_guest(discovery, options, fate):
+def test_running_node_of_a_mesh_that_was_never_listed_is_a_guest(discovery, options, fate):
     assert fates(discovery, mesh((1, 2, 3, 4)), **options) == {name(4): fate}
 
 
@@ -70,14 +72,19 @@ def test_member_of_an_embedded_database_is_no_guest(observer, members, is_ignore
     assert fates(generated(THREE), Observation(views)) == {name(4): fate}
 
 
-def test_dead_node_is_no_guest():
-    assert fates(generated(THREE), seen_down(mesh((1, 2, 3, 4)), 4), IRREVERSIBLE) == {name(4): "not_desired"}
+@pytest.mark.parametrize("discovery", [generated(THREE), discovered(1, 2, 3)])
+def test_dead_node_is_no_guest(discovery):
+    assert fates(discovery, seen_down(mesh((1, 2, 3, 4)), 4), IRREVERSIBLE) == {name(4): "not_desired"}
 
 
-@pytest.mark.parametrize(("basename", "fate"), [("app", "guest"), ("other", "not_desired")])
-def test_node_is_a_guest_only_if_a_generated_source_could_list_it(basename, fate):
+@pytest.mark.parametrize(("basename", "is_advised"), [("app", False), ("other", True)])
+def test_advice_to_update_the_list_is_given_only_if_no_generated_source_could_list_the_guest(basename, is_advised):
     listings = SourceListing("written", THREE), SourceListing("live", frozenset(["b@h"]), basename, is_generated=True)
-    assert fates(generated(THREE).derive(listings=listings), mesh((1, 2, 3, 4))) == {name(4): fate}
+    discovery = generated(THREE).derive(listings=listings)
+    absence = AbsenceEvidence(clock=str)
+    actions = plan(discovery, mesh((1, 2, 3, 4)), AT_ONCE, PAIRWISE, absence=absence, guests=names(4)).actions
+    (kept,) = (one for one in actions if one.node == name(4))
+    assert (kept.reason, "update your node list" in kept.detail) == ("guest", is_advised)
 
 
 def test_guests_neither_raise_nor_use_up_the_limits():
@@ -87,13 +94,15 @@ def test_guests_neither_raise_nor_use_up_the_limits():
     assert fates(generated(THREE), crowd, known=[4], min_nodes=4)[name(4)] == "min_nodes"
 
 
-def test_guest_is_reported_and_goes_only_by_name(tmp_path):
+@pytest.mark.parametrize("discovery", [generated(THREE), discovered(1, 2, 3)])
+def test_guest_is_reported_and_goes_only_by_name(tmp_path, discovery):
     runs = Runs(tmp_path, Cluster(names(1, 2, 3, 4, 5)))
     for _run in range(6):
-        result = runs.converge(generated(THREE))
+        result = runs.converge(discovery)
+        assert result["removable"] == [name(4), name(5)]
         assert (result["verdict"], guests(result), result["changed"]) == ("whole", [name(4), name(5)], False)
         runs.clock.advance(600)
-    result = Runs(tmp_path, runs.cluster, runs.clock, remove=[name(4)]).converge(generated(THREE))
+    result = Runs(tmp_path, runs.cluster, runs.clock, remove=[name(4)]).converge(discovery)
     assert (pruned(result), guests(result)) == ([name(4)], [name(5)])
 
 
