@@ -196,7 +196,8 @@ def _keep_guest(name: str, discovery: Discovery, absence: AbsenceEvidence) -> Ac
     if not (absence.clock or absence.state_problem):
         detail = (
             "the node runs, and no state shows that the source has ever listed it, so it stays as a guest. If it "
-            "should leave, stop it. To prune every running node that the source omits, set policy.prune_live: true"
+            "should leave, stop it, or name it in converge_remove. A run without a state prunes running nodes by "
+            "itself only with policy.prune_live: true"
         )
     else:
         outdated = "" if discovery.may_generate(name) else "If a colleague has added it, update your node list. "

@@ -22,7 +22,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             for _run in range(1 if quick else 10):
                 clear_link_events(nodes)
                 start = time.perf_counter()
-                result = heal(staying)
+                result = heal(staying, policy={"prune_live": True})
                 seconds.append(time.perf_counter() - start)
                 assert [one["node"] for one in result["pruned"]] == [leaving.name], result
                 wait_whole(staying)

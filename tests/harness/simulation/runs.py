@@ -97,6 +97,14 @@ class Runs:
         return found
 
 
+class RunsWithoutGuests(Runs):
+    """Runs that may also prune a running node that they have never seen listed."""
+
+    def __init__(self, place: Path, cluster: Cluster, clock: Clock | None = None, **options: Any) -> None:
+        policy = {"prune_live": True, **options.pop("policy", {})}
+        super().__init__(place, cluster, clock, policy=policy, **options)
+
+
 class RunsWithMemory(Runs):
     """Runs whose state is where the option ``memory`` says."""
 

@@ -18,7 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
 
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs
+from tests.harness.simulation.runs import Runs, RunsWithoutGuests
 
 from .._planner.plans import name, names
 
@@ -89,7 +89,7 @@ def test_unmasked_lines_do_not_reach_the_root_logger(monkeypatch):
 
 
 def test_debug_log_records_each_discovery_member_report_decision_and_call(tmp_path):
-    runs = Runs(tmp_path, Cluster(names(1, 2, 3, 4, 5), names(6)))
+    runs = RunsWithoutGuests(tmp_path, Cluster(names(1, 2, 3, 4, 5), names(6)))
     lines = logged(lambda: runs.converge(names(1, 2, 3, 4, 6)))
     assert all(line.startswith("chat: ") for line in lines)
     in_order = [

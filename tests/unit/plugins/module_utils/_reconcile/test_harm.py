@@ -30,7 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.harm imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
-from tests.harness.simulation.runs import Runs, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithoutGuests, pruned, refusals
 
 A, B, C, D, X, Y, Z = NODES = [f"app@10.0.0.{number}" for number in range(1, 8)]
 MESH = [A, B, C, D]
@@ -211,7 +211,7 @@ def test_planned_rejoin_is_no_harm(tmp_path):
 
 
 def test_held_prune_does_not_delay_other_prunes(tmp_path):
-    runs = Runs(tmp_path, Cluster(NODES), policy={"absent_for": 0, "max_prune": 1})
+    runs = RunsWithoutGuests(tmp_path, Cluster(NODES), policy={"absent_for": 0, "max_prune": 1})
     runs.open_state().holds.hold_steps(Harm((StepKey(PRUNE, Y),), "keys were lost"))
     result = runs.converge([*MESH, X])
     assert (pruned(result), refusals(result)) == ([Z], {Y: "held"})

@@ -8,7 +8,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithoutGuests, pruned, refusals
 
 from .._planner.plans import name, names
 
@@ -18,8 +18,8 @@ FIVE, TWO = names(1, 2, 3, 4, 5), names(1, 2)
 @pytest.mark.parametrize("policy", [{"prune": False}, {"absent_for": "1d"}, {"max_prune": "0"}])
 def test_only_the_named_members_are_removed_and_a_second_run_is_fine(tmp_path, policy):
     cluster = Cluster(FIVE)
-    assert Runs(tmp_path, cluster, policy=policy).inspect(TWO)["removable"] == [name(3), name(4), name(5)]
-    runs = Runs(tmp_path, cluster, policy=policy, remove=[f"{name(4)},{name(5)}"])
+    assert RunsWithoutGuests(tmp_path, cluster, policy=policy).inspect(TWO)["removable"] == [name(3), name(4), name(5)]
+    runs = RunsWithoutGuests(tmp_path, cluster, policy=policy, remove=[f"{name(4)},{name(5)}"])
     for check in (True, False):
         result = runs.converge(TWO, check)
         assert (set(pruned(result)), refusals(result)) == (names(4, 5), {name(3): "not_named"})
@@ -53,7 +53,7 @@ def test_unknown_name_stops_the_run_before_any_change(tmp_path):
 
 
 def test_empty_list_removes_nothing(tmp_path):
-    assert refusals(Runs(tmp_path, Cluster(FIVE), remove=[]).converge(names(1, 2, 3, 4))) == {name(5): "not_named"}
+    assert refusals(RunsWithoutGuests(tmp_path, Cluster(FIVE), remove=[]).converge(names(1, 2, 3, 4))) == {name(5): "not_named"}
 
 
 def test_run_fails_if_the_source_is_empty(tmp_path):
@@ -63,8 +63,8 @@ def test_run_fails_if_the_source_is_empty(tmp_path):
 
 def test_override_keeps_the_other_keys_and_the_state(tmp_path):
     cluster, policy = Cluster(FIVE), {"protect": [name(5)], "max_prune": "1"}
-    runs = Runs(tmp_path, cluster, policy={**policy}, policy_override={"max_prune": 3, "scope": ["*"]})
-    assert runs.folder == Runs(tmp_path, cluster, policy=policy).folder
+    runs = RunsWithoutGuests(tmp_path, cluster, policy={**policy}, policy_override={"max_prune": 3, "scope": ["*"]})
+    assert runs.folder == RunsWithoutGuests(tmp_path, cluster, policy=policy).folder
     assert set(pruned(runs.converge(TWO))) == names(3, 4)
     with pytest.raises(OptionError, match="policy_override: .*max_prune"):
-        Runs(tmp_path, cluster, policy_override={"max_prun": 3})
+        RunsWithoutGuests(tmp_path, cluster, policy_override={"max_prun": 3})

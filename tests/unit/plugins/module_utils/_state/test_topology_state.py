@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import format_utc
 
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithoutGuests, pruned, refusals
 
 from .._planner.plans import discovered, name, names
 from .._reconcile.test_reconciler import events
@@ -29,7 +29,7 @@ TEN_MINUTES = {"absent_for": 600}
 
 
 def test_max_prune_applies_across_runs(tmp_path: Path) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "1"})
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy={"max_prune": "1"})
     removed = []
     for listed in (names(1, 2, 3, 4), names(1, 2, 3), names(1, 2)):
         result = runs.converge(listed)
@@ -45,7 +45,7 @@ def test_max_prune_applies_across_runs(tmp_path: Path) -> None:
 def test_absence_timer_persists_across_runs_and_each_gap_adds_at_most_a_third_of_absent_for(
     tmp_path, interval, fewest
 ) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for number in range(1, fewest + 1):
         result = runs.converge(names(1, 2, 3, 4))
         assert pruned(result) == ([name(5)] if number == fewest else []), number
@@ -53,7 +53,7 @@ def test_absence_timer_persists_across_runs_and_each_gap_adds_at_most_a_third_of
 
 
 def test_read_only_runs_advance_the_absence_timer_and_reset_it_if_the_member_is_listed_again(tmp_path: Path) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _poll in range(3):
         runs.inspect(names(1, 2, 3, 4))
         runs.clock.advance(200)
@@ -67,7 +67,7 @@ def test_read_only_runs_advance_the_absence_timer_and_reset_it_if_the_member_is_
 
 @pytest.mark.parametrize("doubtful", [Discovery.failed(["SERVFAIL"]), Discovery.partial(discovered(1).nodes, ["half"])])
 def test_failed_or_partial_discovery_neither_advances_nor_resets_the_absence_timer(tmp_path, doubtful) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for listed in (names(1, 2, 3, 4), names(1, 2, 3, 4), names(1, 2, 3, 4), doubtful, names(1, 2, 3, 4)):
         try:
             assert not pruned(runs.converge(listed)) or runs.clock.now.seconds == 1400
@@ -79,7 +79,7 @@ def test_failed_or_partial_discovery_neither_advances_nor_resets_the_absence_tim
 
 def test_absence_timer_of_an_undiscovered_node_starts_only_when_it_joins_the_cluster(tmp_path: Path) -> None:
     """The node may have the name of an earlier node, because addresses are reused."""
-    runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5)), policy={**TEN_MINUTES, "max_prune": "100%"})
+    runs = RunsWithoutGuests(tmp_path, Cluster(names(1, 2, 3, 5)), policy={**TEN_MINUTES, "max_prune": "100%"})
     for listed in (names(1, 2, 3, 5), *[names(1, 2, 3)] * 8):
         runs.converge(listed)
         runs.clock.advance(200)
@@ -95,7 +95,7 @@ def test_absence_timer_of_an_undiscovered_node_starts_only_when_it_joins_the_clu
 
 
 def test_new_node_does_not_inherit_the_absence_time_of_a_pruned_node_with_its_name(tmp_path: Path) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _run in range(4):
         runs.clock.advance(200)
         result = runs.converge(names(1, 2, 3, 4))
@@ -132,7 +132,7 @@ def test_discoveries_whose_nodes_are_all_unreachable_do_not_count_towards_absenc
 
 @pytest.mark.parametrize(("seconds_out", "event"), [(299, "prune_refused"), (300, "came_back")])
 def test_node_without_an_incarnation_counts_as_restarted_after_five_minutes_out(tmp_path, seconds_out, event) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE))
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE))
     assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
     runs.clock.advance(seconds_out)
     runs.converge(names(1, 2, 3, 4))
@@ -141,7 +141,7 @@ def test_node_without_an_incarnation_counts_as_restarted_after_five_minutes_out(
 
 
 def test_pruned_node_that_returns_stays_until_it_has_been_listed_again(tmp_path: Path) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE))
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE))
     runs.converge(names(1, 2, 3, 4))
     runs.cluster.complete(FIVE)
     for _run in range(2):
@@ -154,7 +154,7 @@ def test_pruned_node_that_returns_stays_until_it_has_been_listed_again(tmp_path:
 
 
 def test_history_records_each_change_and_its_run(tmp_path: Path) -> None:
-    runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5), names(4)))
+    runs = RunsWithoutGuests(tmp_path, Cluster(names(1, 2, 3, 5), names(4)))
     runs.converge(names(1, 2, 3, 4))
     runs.converge(names(1, 2, 3, 4))
     changes = runs.inspect(names(1, 2, 3, 4))["changes"]
@@ -175,8 +175,8 @@ def test_verdict_of_the_last_converge_run_is_stored(tmp_path: Path) -> None:
 
 def test_two_topologies_over_one_mesh_do_not_prune_each_others_nodes(tmp_path: Path) -> None:
     cluster = Cluster(FIVE)
-    one = Runs(tmp_path, cluster, policy={"max_prune": "100%"})
-    other = Runs(tmp_path, cluster, one.clock, topology="web", policy={"max_prune": "100%"})
+    one = RunsWithoutGuests(tmp_path, cluster, policy={"max_prune": "100%"})
+    other = RunsWithoutGuests(tmp_path, cluster, one.clock, topology="web", policy={"max_prune": "100%"})
     other.inspect(names(4, 5))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
     assert "topology 'web' manages the same cluster" in " ".join(one.warnings)
@@ -185,7 +185,7 @@ def test_two_topologies_over_one_mesh_do_not_prune_each_others_nodes(tmp_path: P
 
 def sharing_a_mesh(place: Path, **options: Any) -> tuple[Runs, Runs]:
     """Return two topologies of one mesh: one for nodes 1 to 3, and one with these options for the other nodes."""
-    one = Runs(place, Cluster(FIVE), policy={"max_prune": "100%"})
+    one = RunsWithoutGuests(place, Cluster(FIVE), policy={"max_prune": "100%"})
     return one, Runs(place, one.cluster, one.clock, topology="web", **options)
 
 
@@ -268,7 +268,7 @@ class CrossCheckedRuns(Runs):
 
 def test_running_pod_missing_from_the_endpoints_cannot_be_pruned_by_other_topologies(tmp_path: Path) -> None:
     unlimited = {"max_prune": "100%", "absent_for": 0}
-    one = Runs(tmp_path, Cluster(FIVE), policy=unlimited)
+    one = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=unlimited)
     config = {"namespace": "b", "service_name": "web", "node_basename": "app", "lookup": "endpoint_slices"}
     options = {"topology": "web", "strategy": "kubernetes", "config": config, "policy": unlimited}
     other = CrossCheckedRuns(tmp_path, one.cluster, one.clock, **options)
@@ -305,12 +305,12 @@ def test_nodes_listed_before_a_topology_was_edited_cannot_be_pruned_for_an_hour(
     ],
 )
 def test_refusal_after_an_edit_says_when_the_wait_ends_and_how_to_end_it(tmp_path: Path, edit, listed, cause, wait):
-    before = Runs(tmp_path / "my state", Cluster(FIVE | names(*listed)))
+    before = RunsWithoutGuests(tmp_path / "my state", Cluster(FIVE | names(*listed)))
     before.inspect(FIVE)
     ends = format_utc(before.clock.now.wall + wait)
     before.clock.advance(60)
     policy = {"max_prune": "100%", "absent_for": 0}
-    after = Runs(tmp_path / "my state", before.cluster, before.clock, policy=policy, **edit)
+    after = RunsWithoutGuests(tmp_path / "my state", before.cluster, before.clock, policy=policy, **edit)
     (refusal,) = after.converge(names(*listed))["refusal_causes"]
     assert refusal["reason"] == "claimed"
     assert cause in refusal["detail"]
@@ -333,15 +333,15 @@ def test_overlapping_topologies_with_the_same_name_do_not_prune_each_others_node
 
 
 def test_topologies_with_the_same_name_and_different_nodes_do_not_prune_each_others_nodes(tmp_path: Path) -> None:
-    one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
-    other = Runs(tmp_path, one.cluster, one.clock, policy={"max_prune": "100%", "scope": ["*"]})
+    one = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
+    other = RunsWithoutGuests(tmp_path, one.cluster, one.clock, policy={"max_prune": "100%", "scope": ["*"]})
     other.inspect(names(3, 4, 5))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
 
 
 def test_same_node_name_in_another_cluster_does_not_block_a_prune(tmp_path: Path) -> None:
-    one = Runs(tmp_path, Cluster(names(1, 2, 5)))
-    other = Runs(tmp_path, Cluster(names(5, 6, 7)), one.clock, topology="staging")
+    one = RunsWithoutGuests(tmp_path, Cluster(names(1, 2, 5)))
+    other = RunsWithoutGuests(tmp_path, Cluster(names(5, 6, 7)), one.clock, topology="staging")
     other.converge(names(5, 6, 7))
     assert pruned(one.converge(names(1, 2))) == [name(5)]
 
@@ -353,8 +353,8 @@ def test_nodes_with_the_same_names_at_other_addresses_count_as_another_cluster(t
     def listed(network: str, *numbers: int) -> Discovery:
         return Discovery.complete([Node(name(number), f"{network}.{number}") for number in numbers])
 
-    production = Runs(tmp_path, Cluster(FIVE))
-    staging = Runs(tmp_path, Cluster(FIVE), production.clock, topology="staging")
+    production = RunsWithoutGuests(tmp_path, Cluster(FIVE))
+    staging = RunsWithoutGuests(tmp_path, Cluster(FIVE), production.clock, topology="staging")
     staging.inspect(listed("10.2.0", 1, 2, 3, 4, 5))
     production.clock.advance(later)
     result = production.converge(listed("10.1.0", 1, 2, 3, 4))
@@ -377,9 +377,9 @@ def with_newer_version(content: bytes) -> bytes:
     ids=["cut off", "damaged", "newer", "empty"],
 )
 def test_unreadable_state_file_of_another_topology_blocks_prunes_for_a_day(tmp_path: Path, damage) -> None:
-    one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
+    one = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
     one.clock.shift_wall_clock(time.time() - one.clock.now.wall)  # match the file system's clock
-    other = Runs(tmp_path, one.cluster, one.clock, topology="web")
+    other = RunsWithoutGuests(tmp_path, one.cluster, one.clock, topology="web")
     other.inspect(names(1, 5))
     file = other.folder / "state.json"
     file.write_bytes(damage(file.read_bytes()))
@@ -397,8 +397,8 @@ def test_nothing_is_pruned_while_the_state_directory_cannot_be_listed(tmp_path: 
     def refuse(_path: str) -> None:
         raise OSError(number, os.strerror(number))
 
-    one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
-    Runs(tmp_path, one.cluster, one.clock, topology="web").inspect(names(1, 5))
+    one = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
+    RunsWithoutGuests(tmp_path, one.cluster, one.clock, topology="web").inspect(names(1, 5))
     with monkeypatch.context() as patched:
         patched.setattr(os, "scandir", refuse)
         result = one.converge(names(1, 2, 3))
@@ -408,8 +408,8 @@ def test_nothing_is_pruned_while_the_state_directory_cannot_be_listed(tmp_path: 
 
 
 def test_runs_for_another_cluster_that_shares_the_state_file_do_not_advance_absence_timers(tmp_path: Path) -> None:
-    one = Runs(tmp_path, Cluster(names(1, 2, 3)), policy=TEN_MINUTES)
-    other = Runs(tmp_path, Cluster(names(7, 8, 9)), one.clock, policy=TEN_MINUTES)
+    one = RunsWithoutGuests(tmp_path, Cluster(names(1, 2, 3)), policy=TEN_MINUTES)
+    other = RunsWithoutGuests(tmp_path, Cluster(names(7, 8, 9)), one.clock, policy=TEN_MINUTES)
     assert one.folder == other.folder
     one.inspect(names(1, 2, 3))
     for _poll in range(9):
@@ -426,7 +426,7 @@ def test_protected_member_is_not_pruned_and_the_cluster_counts_as_converged(tmp_
 
 @pytest.mark.parametrize(("listed", "removed"), [(5, []), (4, [name(5)])])
 def test_partial_discovery_restarts_the_delay_of_the_members_that_it_lists(tmp_path, listed, removed) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy={"absent_for": 300})
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy={"absent_for": 300})
     for _poll in range(3):
         runs.converge(names(1, 2, 3, 4))
         runs.clock.advance(100)

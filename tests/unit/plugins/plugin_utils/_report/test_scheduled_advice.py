@@ -13,6 +13,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jo
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.vault import describe_missing_password
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import removal_lines
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import removals_for_approval
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.trial import explain_stateless_refusals
@@ -104,6 +106,17 @@ def test_only_the_preview_of_a_workflow_advises_to_approve(template, workflow, a
     export_awx_launch({"awx_job_launch_type": "workflow", TEMPLATES_VARIABLE: templates, **names})
     (line,) = removal_lines([parse_result("chat", result([NAMES], removable=NAMES[:1]))], {})
     assert advice in line.text
+
+
+@pytest.mark.usefixtures("awx_job")
+def test_approval_workflow_does_not_propose_a_guest():
+    export_awx_launch({"awx_job_launch_type": "manual", TEMPLATES_VARIABLE: {"remove": "heal remove"}})
+    results = [parse_result("chat", result([NAMES], removable=NAMES[:2]))]
+    results[0].findings = [Finding("a guest", Code.GUESTS, nodes=(NAMES[1],))]
+    assert removals_for_approval(results)["ansible_stats"]["data"]["converge_remove"] == {"chat": NAMES[:1]}
+    for_member, for_guest = removal_lines(results, {})
+    assert NAMES[1] not in for_member.text
+    assert for_guest.text.endswith(f"the extra variable converge_remove={NAMES[1]}")
 
 
 @pytest.mark.usefixtures("awx_job")

@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage im
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithoutGuests, pruned, refusals
 
 from ..._planner.plans import name, names
 
@@ -25,7 +25,7 @@ FIVE, FOUR = names(1, 2, 3, 4, 5), names(1, 2, 3, 4)
 
 
 def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, monkeypatch):
-    fleet = [Runs(tmp_path, Cluster(FIVE), topology=f"chat{number}") for number in range(20)]
+    fleet = [RunsWithoutGuests(tmp_path, Cluster(FIVE), topology=f"chat{number}") for number in range(20)]
     for runs in fleet:
         runs.inspect(FOUR)
     listings, list_states = [], files.StateFiles.list_states
@@ -43,7 +43,7 @@ def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, 
 @pytest.mark.parametrize(("has_read", "expected"), [(False, {}), (True, {name(5): "claimed"})])
 def test_topology_claims_its_nodes_only_if_it_has_ever_read_its_cluster(tmp_path, has_read, expected):
     cluster = Cluster(FIVE)
-    chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
+    chat, web = (RunsWithoutGuests(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
     for is_reachable in (False, has_read, False):
         cluster.unreachable = set() if is_reachable else set(FIVE)
         with nullcontext() if is_reachable else pytest.raises(RoundAborted):
@@ -55,7 +55,7 @@ def test_topology_claims_its_nodes_only_if_it_has_ever_read_its_cluster(tmp_path
 
 def test_state_of_an_earlier_release_claims_its_nodes(tmp_path):
     cluster = Cluster(FIVE)
-    chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
+    chat, web = (RunsWithoutGuests(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
     web.inspect(FIVE)
     stored = json.loads((web.folder / "state.json").read_text())
     del stored["never_read"]
@@ -65,7 +65,7 @@ def test_state_of_an_earlier_release_claims_its_nodes(tmp_path):
 
 def test_outdated_cache_of_other_topologies_state_does_not_allow_pruning_their_nodes(tmp_path):
     cluster = Cluster(FIVE)
-    chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
+    chat, web = (RunsWithoutGuests(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
     with share_instances():
         chat.inspect(FOUR)
         web.inspect(FIVE)
@@ -75,7 +75,7 @@ def test_outdated_cache_of_other_topologies_state_does_not_allow_pruning_their_n
 
 
 def test_state_file_that_another_topology_is_still_creating_does_not_block_a_prune(tmp_path, monkeypatch):
-    chat, web = (Runs(tmp_path, Cluster(FIVE), topology=topology) for topology in ("chat", "web"))
+    chat, web = (RunsWithoutGuests(tmp_path, Cluster(FIVE), topology=topology) for topology in ("chat", "web"))
     web.inspect(FOUR)
 
     def raise_not_found(place):
@@ -135,7 +135,7 @@ def experiment(tmp_path):
 )
 def test_claim_of_a_reader_lapses_only_if_its_file_is_known_to_have_dropped_it(tmp_path, experiment, edit, lapses):
     edit(experiment.file)
-    result = Runs(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)
+    result = RunsWithoutGuests(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)
     assert (pruned(result), refusals(result)) == (([name(5)], {}) if lapses else ([], {name(5): "claimed"}))
 
 
@@ -152,14 +152,14 @@ def test_claim_stays_unless_all_runs_only_read_from_one_local_file(tmp_path, exp
         experiment.converges, experiment.file = False, first
         experiment.inspect(FIVE)
     define(first, new=DNS)
-    assert refusals(Runs(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)) == {name(5): "claimed"}
+    assert refusals(RunsWithoutGuests(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)) == {name(5): "claimed"}
 
 
 def test_one_command_ends_the_claims_of_all_topologies(tmp_path):
     place = tmp_path / "a place"
-    chat = Runs(place, Cluster(FIVE))
+    chat = RunsWithoutGuests(place, Cluster(FIVE))
     for topology in ("one", "two"):
-        Runs(place, chat.cluster, chat.clock, topology=topology).converge(FIVE)
+        RunsWithoutGuests(place, chat.cluster, chat.clock, topology=topology).converge(FIVE)
     (refusal,) = chat.converge(FOUR)["refusal_causes"]
     assert "2 stored states ('one', 'two')" in refusal["detail"]
     subprocess.run(["sh", "-c", refusal["detail"].partition("run: ")[2]], check=True)

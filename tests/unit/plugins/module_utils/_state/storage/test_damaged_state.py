@@ -26,7 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.re
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, RunsWithMemory, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithoutGuests, RunsWithMemory, pruned, refusals
 
 from ..._planner.plans import discovered, mesh, name, names
 
@@ -153,7 +153,7 @@ def killing(real: Callable[..., Any], after: int) -> Callable[..., Any]:
 
 @pytest.mark.parametrize("call", ["open", "replace", "fsync", "pwrite"])
 def test_state_file_stays_valid_if_the_run_is_killed_at_any_write(tmp_path: Path, monkeypatch, call) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE))
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE))
     for after in itertools.count():
         runs.cluster.complete(FIVE)
         with monkeypatch.context() as patched:
@@ -253,7 +253,7 @@ def test_failed_state_write_keeps_the_stored_pause_recent_prunes_and_pending_cha
 def test_paused_member_without_a_delay_stays_while_the_state_file_is_unusable(
     tmp_path: Path, monkeypatch, module, function, number, path, reason
 ) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE))
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE))
     runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     monkeypatch.setattr(module, function, refusing(getattr(module, function), number, path))
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): reason}
@@ -400,7 +400,7 @@ def test_unusable_state_directory_is_reported_and_the_run_continues(tmp_path: Pa
 
 @pytest.mark.parametrize("make", [_make_file, lambda location: Path("/proc/nowhere")])
 def test_state_directory_that_cannot_be_created_does_not_block_pruning(tmp_path: Path, make) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE))
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE))
     runs.folder = make(tmp_path / "given") / runs.folder.name
     assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
     assert f"state directory {runs.folder.parent}" in " ".join(runs.warnings)
@@ -429,7 +429,7 @@ def test_group_writable_directory_is_accepted_only_for_a_private_group(
 
 def test_state_files_are_private_and_hold_no_secret(tmp_path: Path) -> None:
     driver_config = {"cookie": "oatmeal-and-raisins"}
-    runs = Runs(tmp_path, Cluster(FIVE), driver="erlang", driver_config=driver_config)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), driver="erlang", driver_config=driver_config)
     runs.converge(names(1, 2, 3, 4))
     files = [path for path in (tmp_path / "memory").rglob("*") if path.is_file()]
     assert {path.name for path in files} == {
