@@ -22,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.record i
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, join, wait_whole
-from tests.harness.erlang.clusters import AT_ONCE, clear_link_events, lost_links, run_once
+from tests.harness.erlang.clusters import AT_ONCE, NO_GUESTS, clear_link_events, lost_links, run_once
 from tests.harness.sources.inventory import printing, write_script
 
 RUNS_PER_FAULT = 3
@@ -178,7 +178,7 @@ def five_node_mesh(rows: list[Row], group: str, strategy: str) -> Generator[Faul
     with beams(5) as nodes:
         join(nodes)
         topology = options(nodes, strategy)
-        topology["policy"].update({} if strategy == "static" else AT_ONCE)
+        topology["policy"].update(NO_GUESTS if strategy == "static" else AT_ONCE)
         yield FaultSetup(nodes, topology, rows, group)
 
 

@@ -14,7 +14,7 @@ from ansible.module_utils.common.validation import check_type_list
 from tests.faults.scene import FaultSetup, Row, options
 from tests.harness.dns.faults import FaultyNameserver, faulty_nameserver, records
 from tests.harness.erlang.beam import BASENAME, Beam, beam, beams, is_whole, join, wait_whole
-from tests.harness.erlang.clusters import AT_ONCE
+from tests.harness.erlang.clusters import AT_ONCE, NO_GUESTS
 from tests.harness.loopback import loopback_addresses
 
 
@@ -27,6 +27,7 @@ def members(rows: list[Row], *islands: int) -> Generator[FaultSetup]:
             join(rest[:size])
             rest = rest[size:]
         scene = FaultSetup(nodes, options(nodes, "static"), rows, "members")
+        scene.topology["policy"] |= NO_GUESTS
         want(scene, [node.name for node in nodes])
         yield scene
 

@@ -41,8 +41,8 @@ FIXTURES = ROOT / "tests/unit/compatibility"
 FIXTURE_TIME = json.loads(next(FIXTURES.glob("state-v1/chat-*/state.json")).read_text())["saved"]["time"]
 
 
-def five(memory, **options):
-    return RunsWithMemory(memory, Cluster(frozenset(FIVE)), **options)
+def five(memory, policy=frozendict(), **options):
+    return RunsWithMemory(memory, Cluster(frozenset(FIVE)), policy={"prune_live": True, **policy}, **options)
 
 
 def test_healthy_fleet_makes_one_list_request_and_writes_every_five_minutes(memory, relay):

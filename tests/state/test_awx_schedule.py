@@ -61,7 +61,7 @@ class Site:
         chat = file["topologies"]["chat"]
         chat["driver_config"]["port"] = nodes[0].port
         chat |= {"strategy": "static", "config": {"nodes": [node.name for node in nodes]}}
-        chat |= {"policy": {"prune": False, "scope": ["chat@*"]}, **changes}
+        chat |= {"policy": {"prune": False, "prune_live": True, "scope": ["chat@*"]}, **changes}
         (self.repository / "chat.cluster.yml").write_text(json.dumps(file))
 
     def run_role(self, *arguments, **options):

@@ -18,8 +18,8 @@ class Place:
     def __init__(self, memory, relay):
         self.memory, self.relay, self.clock, self.cluster = memory, relay, Clock(), Cluster(frozenset(FIVE))
 
-    def runs(self, **options):
-        return RunsWithMemory(self.memory, self.cluster, self.clock, **options)
+    def runs(self, policy=frozendict(), **options):
+        return RunsWithMemory(self.memory, self.cluster, self.clock, policy={"prune_live": True, **policy}, **options)
 
     def wait(self, seconds):
         self.clock.advance(seconds)

@@ -25,7 +25,7 @@ class Schedule:
     """Runs every 25 s. A member is removed by the sixth run that misses it."""
 
     def __init__(self, memory, relay):
-        self.runs = RunsWithMemory(memory, Cluster(frozenset(FIVE)), policy={"absent_for": 115})
+        self.runs = RunsWithMemory(memory, Cluster(frozenset(FIVE)), policy={"absent_for": 115, "prune_live": True})
         self.relay = relay
 
     def run(self, *lists):
@@ -123,7 +123,7 @@ def test_copy_of_a_directory_brings_no_timer(memory, relay, tmp_path):
 
 
 def test_write_whose_response_is_lost_takes_effect_once(memory, relay):
-    runs = RunsWithMemory(memory, Cluster(frozenset(FIVE)))
+    runs = RunsWithMemory(memory, Cluster(frozenset(FIVE)), policy={"prune_live": True})
     runs.converge(FIVE)
     relay.loses_response = bool  # of every write
     assert pruned(runs.converge(FOUR)) == [FIVE[4]]
@@ -137,4 +137,4 @@ def test_poll_whose_response_is_lost_does_not_end_a_claim_early(memory, relay):
     other.inspect(FIVE)
     relay.loses_response = bool
     other.inspect(FOUR)
-    assert refusals(RunsWithMemory(memory, cluster).converge(FOUR)) == {FIVE[4]: "claimed"}
+    assert refusals(RunsWithMemory(memory, cluster, policy={"prune_live": True}).converge(FOUR)) == {FIVE[4]: "claimed"}

@@ -13,6 +13,7 @@ from tests.benchmarks.findings import Finding
 from tests.harness.erlang.beam import beams, join
 
 _TENTH = "a tenth of the topologies"
+_POLICY = {"scope": ["app@*"], "prune_live": True}
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -22,7 +23,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         commands = Commands(Path(directory))
 
         def seconds(size: int) -> float:
-            topologies = {f"chat{number}": static(nodes[:3]) for number in range(size)}
+            topologies = {f"chat{number}": {**static(nodes[:3]), "policy": _POLICY} for number in range(size)}
             file = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
             arguments = ("-i", commands.write(f"of{size}.cluster.yml", file), "selfheal.cluster.status")
             before = cpu_time_of_children()

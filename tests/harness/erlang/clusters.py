@@ -7,6 +7,7 @@ import asyncio
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
@@ -26,6 +27,8 @@ MODES: dict[str, dict[str, Any]] = {
     "no-connect-all": {"connect_all": False},
 }
 """The kernel configurations under test, as options of :class:`Beam`."""
+NO_GUESTS = {"prune_live": True}
+"""A policy that also prunes a running node which no run has seen listed."""
 AT_ONCE = {"absent_for": 0, "prune_live": True}
 """A policy without the delay and without guests, so that only the other safeguards can prevent a wrong prune."""
 SLOW_TICKS = ("-kernel", "net_ticktime", "600")
@@ -72,6 +75,16 @@ def run_once(wanted: Topology, *, inspects: bool = False, memory: str = "false")
         )
     except RoundError as error:
         return {"failed": True, "msg": str(error), **with_warnings(ModuleResult(error.result, error.warnings))}
+
+
+def heal_after_deleting(deleted: Sequence[Beam], nodes: Sequence[Beam], **options: Any) -> dict[str, Any]:
+    """Run ``membership`` for these nodes, with a new state that has seen the ``deleted`` nodes listed too."""
+    with TemporaryDirectory() as memory:
+        before, after = (
+            topology([one.name for one in listed], nodes[0].port, **options) for listed in ([*nodes, *deleted], nodes)
+        )
+        run_once(before, inspects=True, memory=memory)
+        return run_once(after, memory=memory)
 
 
 def heal(

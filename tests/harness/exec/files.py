@@ -6,12 +6,13 @@
 import os
 import shlex
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 
-from tests.harness.erlang.clusters import with_warnings
+from tests.harness.erlang.clusters import run_once, with_warnings
 
 
 class FileCluster:
@@ -43,6 +44,12 @@ class FileCluster:
 
     def heal(self, nodes: list[str] | None = None, *, check: bool = False, **options: Any) -> dict[str, Any]:
         return with_warnings(converge(parse_topology(self.topology(nodes, **options)), check, 5))
+
+    def heal_after_deleting(self, nodes: list[str], **options: Any) -> dict[str, Any]:
+        """Heal these nodes, with a new state that has seen all nodes listed."""
+        with TemporaryDirectory() as memory:
+            run_once(parse_topology(self.topology(**options)), inspects=True, memory=memory)
+            return run_once(parse_topology(self.topology(nodes, **options)), memory=memory)
 
     def peers(self, name: str) -> set[str]:
         return set(os.listdir(self.directory / name))

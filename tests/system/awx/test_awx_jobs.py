@@ -168,6 +168,7 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
         join(chat)
         repository = controller.repositories[_URL] = _repository(tmp_path, chat)
         (policy,) = (block.text.strip() for block in guide("awx") if block.text.startswith("policy:"))
+        policy = policy.replace("{", "{prune_live: true, ")  # these jobs keep no state
         file = repository / "chat.cluster.yml"
         _replace(file, "    driver_config:", f"    {policy}\n    fail_on: [not_whole]\n    driver_config:")
         _schedule(tmp_path, controller, {"schedule_awx_operations": ["remove", "clear_holds", "make_current"]})

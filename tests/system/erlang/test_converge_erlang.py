@@ -17,7 +17,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 
 from tests.harness.clock import within
 from tests.harness.erlang.beam import Beam, beams, is_whole, join, wait_whole
-from tests.harness.erlang.clusters import MODES, clear_link_events, heal, keep_reconnecting, lost_links, topology
+from tests.harness.erlang.clusters import (
+    MODES,
+    NO_GUESTS,
+    clear_link_events,
+    heal,
+    heal_after_deleting,
+    keep_reconnecting,
+    lost_links,
+    topology,
+)
 from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
 
@@ -43,9 +52,9 @@ def test_isolated_nodes_form_a_mesh_and_pruning_one_keeps_the_others_connected(f
 
     clear_link_events(five_nodes)
     *staying, stray = five_nodes
-    predicted = heal(staying, check=True)
+    predicted = heal(staying, policy=NO_GUESTS, check=True)
     assert is_whole(five_nodes), "check mode changes nothing"
-    result = heal(staying)
+    result = heal_after_deleting([stray], staying)
     assert (result["changed"], result["converged"], result["refused"]) == (True, True, [])
     assert predicted["pruned"] == result["pruned"]
     assert {pruned["node"] for pruned in result["pruned"]} == {stray.name}
@@ -70,7 +79,7 @@ def test_one_node_is_pruned_and_another_is_connected_in_the_same_round(five_node
     clear_link_events(old)
     stray, *staying = old
     wanted = [*staying, newcomer]
-    result = heal(wanted, policy={"max_prune": "1"})
+    result = heal(wanted, policy={"max_prune": "1", **NO_GUESTS})
     assert result["converged"]
     assert result["rounds"] == 1
     assert_whole(wanted)
@@ -95,7 +104,7 @@ def test_pruning_one_of_twenty_live_nodes_keeps_all_other_links(
         for number in range(tries):
             stray = nodes[number]
             staying = [node for node in nodes if node is not stray]
-            assert heal(staying)["converged"]
+            assert heal(staying, policy=NO_GUESTS)["converged"]
             found = [lost_links(staying, but=[stray]), is_whole(staying), stray.peers()]
             assert heal(nodes)["converged"]
             found.append(lost_links(staying, but=[stray]))
@@ -113,7 +122,7 @@ def test_several_live_nodes_are_pruned_at_once() -> None:
     with beams(12) as nodes:
         join(nodes)
         strays, staying = nodes[:3], nodes[3:]
-        result = heal(staying)
+        result = heal_after_deleting(strays, staying)
         assert {pruned["node"] for pruned in result["pruned"]} == {stray.name for stray in strays}
         assert lost_links(staying, but=strays) == {}
         assert is_whole(staying)
@@ -177,7 +186,7 @@ def test_node_is_pruned_safely_on_otp_older_than_25_1(monkeypatch: pytest.Monkey
     with beams(6) as nodes:
         join(nodes)
         *staying, stray = nodes
-        assert heal(staying)["converged"]
+        assert heal(staying, policy=NO_GUESTS)["converged"]
         assert lost_links(staying, but=[stray]) == {}
         assert is_whole(staying)
         assert not stray.peers()
@@ -189,7 +198,7 @@ def test_frozen_undesired_node_is_not_pruned() -> None:
         join(nodes)
         *staying, stray = nodes
         stray.freeze()
-        result = heal(staying, driver_config={"timeout": 3})
+        result = heal(staying, policy=NO_GUESTS, driver_config={"timeout": 3})
         assert result["refused"] == [{"node": stray.name, "action": "prune", "operation": None, "reason": "no_answer"}]
         assert (result["changed"], result["converged"]) == (False, False)
         assert any("no_answer" in warning and stray.name in warning for warning in result["warnings"])
@@ -216,7 +225,7 @@ def test_pruned_node_that_keeps_reconnecting_is_reported_after_one_round() -> No
         join(nodes)
         *staying, stray = nodes
         keep_reconnecting(stray, staying[0])
-        result = heal(staying)
+        result = heal(staying, policy=NO_GUESTS)
         assert not result["converged"]
         assert result["rounds"] == 1
         assert any("reconnected by itself" in warning for warning in result["warnings"])
@@ -272,7 +281,7 @@ def test_wrong_cookie_is_reported_for_each_member() -> None:
 def test_no_node_is_pruned_if_the_plan_exceeds_max_prune() -> None:
     with beams(5) as nodes:
         join(nodes)
-        result = heal(nodes[2:])
+        result = heal_after_deleting(nodes[:2], nodes[2:])
         assert {refused["reason"] for refused in result["refused"]} == {"max_prune"}
         assert result["changed"] is False
         assert is_whole(nodes)
@@ -284,7 +293,8 @@ def test_prune_with_libcluster_default_functions_keeps_other_nodes_connected() -
     with beams(4) as nodes:
         join(nodes)
         *staying, stray = nodes
-        result = heal(
+        result = heal_after_deleting(
+            [stray],
             staying,
             connect=["net_kernel", "connect_node", []],
             disconnect=["erlang", "disconnect_node", []],
@@ -307,7 +317,7 @@ def test_custom_connect_and_disconnect_functions_are_called_per_pair_of_nodes() 
         assert result["converged"]
         assert all(not node.peers() for node in nodes), "no visible link"
         assert heal(nodes, **custom)["changed"] is False
-        result = heal(nodes[:2], **custom)
+        result = heal_after_deleting(nodes[2:], nodes[:2], **custom)
         assert [(refused["node"], refused["reason"]) for refused in result["refused"]] == [
             (nodes[2].name, "prune_live")
         ]
@@ -367,7 +377,7 @@ def test_member_that_is_discovered_under_another_name_is_not_pruned() -> None:
         *staying, misnamed = nodes
         other_name = f"app@{misnamed.address.replace('127.', '127.0', 1)}"
         wanted: list[Any] = [{"name": other_name, "address": misnamed.address}, *(node.name for node in staying)]
-        result = heal(wanted, nodes[0].port)
+        result = heal(wanted, nodes[0].port, policy=NO_GUESTS)
         assert {refused["reason"] for refused in result["refused"] if refused["node"] == misnamed.name} == {
             "other_name"
         }

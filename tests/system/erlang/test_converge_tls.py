@@ -17,7 +17,7 @@ from tests.harness.certificates import CertificateAuthority
 from tests.harness.clock import within
 from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, static_mesh
-from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
+from tests.harness.erlang.clusters import clear_link_events, heal, heal_after_deleting, lost_links
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.loopback import loopback_addresses
 from tests.harness.messages import mentions
@@ -49,7 +49,7 @@ def test_tls_cluster_is_healed_and_pruning_a_node_keeps_the_others_connected(
 
         clear_link_events(nodes)
         *staying, stray = nodes
-        result = heal(staying, driver_config=driver_config)
+        result = heal_after_deleting([stray], staying, driver_config=driver_config)
         assert (result["converged"], [pruned["node"] for pruned in result["pruned"]]) == (True, [stray.name])
         assert lost_links(staying, but=[stray]) == {}
         assert is_whole(staying)

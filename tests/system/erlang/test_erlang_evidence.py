@@ -109,6 +109,7 @@ def test_only_a_written_inventory_removes_a_running_member_at_once(project, node
     project.dynamic_inventory(nodes)
     assert refusals(project.dynamic_inventory(nodes[:3])) == {nodes[3].name: "not_yet"}
     project.clock.advance(86400)  # the state of the other source claims the node
+    project.inventory(nodes)
     assert pruned(project.inventory(nodes[:3])) == [nodes[3].name]
 
 
@@ -121,6 +122,7 @@ def test_inventory_name_protects_its_node_after_the_host_was_deleted(project, no
 
 @pytest.mark.parametrize("remedy", ["name", "full name"])
 def test_unknown_name_in_protect_keeps_a_running_member(project, nodes, remedy):
+    project.inventory(nodes)
     result = project.inventory(nodes[:3], policy={"protect": ["web9"]})
     assert refusals(result) == {nodes[3].name: "unplaced"}
     assert "web9" in result["refusal_causes"][0]["detail"]

@@ -28,7 +28,7 @@ class Laptop:
                 strategy: static
                 config: {{nodes: {[node.name for node in nodes]}}}
                 driver_config: {{cookie: "{COOKIE}", port: {nodes[0].port}}}
-                policy: {({"scope": ["app@*"], "confirmation_interval": 0, **policy})}
+                policy: { ({"scope": ["app@*"], "confirmation_interval": 0, **policy}) }
             """)
         return self.ansible.playbook(f"selfheal.cluster.{playbook}", "-i", "app.cluster.yml").ok()
 

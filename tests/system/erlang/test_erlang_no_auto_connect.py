@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 import pytest
 
 from tests.harness.erlang.beam import Beam, beams, is_whole, wait_whole
-from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
+from tests.harness.erlang.clusters import clear_link_events, heal, heal_after_deleting, lost_links
 from tests.harness.waiting import wait_until
 
 
@@ -64,7 +64,7 @@ def test_single_missing_link_is_restored(auto_connect: str) -> None:
 def test_pruned_node_can_rejoin_and_the_others_keep_their_links(six_nodes: list[Beam]) -> None:
     clear_link_events(six_nodes)
     *staying, stray = six_nodes
-    assert heal(staying)["converged"]
+    assert heal_after_deleting([stray], staying)["converged"]
     assert not stray.peers()
     assert heal(six_nodes)["converged"]
     assert lost_links(staying, but=[stray]) == {}

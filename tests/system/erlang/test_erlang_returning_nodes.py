@@ -8,7 +8,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop import
 from ansible_collections.selfheal.cluster.plugins.module_utils._loop.timing import LoopTiming
 
 from tests.harness.erlang.beam import beams, join, wait_whole
-from tests.harness.erlang.clusters import MODES, keep_reconnecting, lost_links, topology
+from tests.harness.erlang.clusters import MODES, NO_GUESTS, keep_reconnecting, lost_links, topology
 from tests.harness.firewall import dropping
 from tests.harness.simulation.runs import refusals
 from tests.system.erlang.test_erlang_deploys import run
@@ -24,7 +24,7 @@ def events(result, node):
 def nodes(tmp_path):
     """Yield a mesh whose last node was pruned and has reconnected."""
     with beams(4) as started:
-        join(started)
+        run(started, tmp_path)
         assert events(run(started[:3], tmp_path), started[3]) == ["left"]
         join(started)
         yield started
@@ -37,7 +37,7 @@ def test_loop_disconnects_the_node_once_and_names_the_remedies(mode):
         run(nodes, "false")
         keep_reconnecting(stray, staying[0])
         emitted = []
-        wanted = topology([node.name for node in staying], stray.port)
+        wanted = topology([node.name for node in staying], stray.port, NO_GUESTS)
         result = run_loop(wanted, 5, False, LoopTiming(duration=15, interval=1), emitted.append).values
         assert staying[0].downs() == [stray.name]
         assert (result["verdict"], refusals(result)) == ("not_whole", {stray.name: "reconnects"})
@@ -75,7 +75,10 @@ def test_node_is_disconnected_once_more_after_a_restart_or_a_decision(nodes, tmp
         stray.restart()
         stray.wait_ready()
         join(nodes)
-    policy, named = {"fence": cause == "fence"}, {"remove": [stray.name]} if cause == "name" else {}
+    policy, named = (
+        {"fence": cause == "fence", **(NO_GUESTS if cause == "restart" else {})},
+        {"remove": [stray.name]} if cause == "name" else {},
+    )
     result = run(staying, tmp_path, policy=policy, **named)
     assert (result["verdict"], events(result, stray)) == ("whole", ["came_back"])
 
@@ -86,7 +89,7 @@ def test_node_is_disconnected_once_more_after_a_restart_or_a_decision(nodes, tmp
 
 def test_forced_leave_that_was_undone_counts_towards_max_prune(tmp_path):
     with beams(4) as nodes:
-        join(nodes)
+        run(nodes, tmp_path)
         keep_reconnecting(nodes[3], nodes[0])
         run(nodes[:3], tmp_path, policy={"max_prune": 1})
         assert refusals(run(nodes[:2], tmp_path, policy={"max_prune": 1}))[nodes[2].name] == "max_prune"
@@ -118,6 +121,7 @@ def test_node_that_only_its_peers_reach_is_assumed_to_run_horde_if_they_do(tmp_p
             if has_horde:
                 load_horde(node)
         join(nodes)
+        run(nodes, tmp_path, inspects=True)
         with dropping([("127.0.0.1", nodes[2].address)]):
             result = run(nodes[:2], tmp_path, driver_config={"timeout": 2})
         assert (bool(result["pruned"]), "reconnects" in refusals(result).values()) == (not has_horde, has_horde)
@@ -125,7 +129,7 @@ def test_node_that_only_its_peers_reach_is_assumed_to_run_horde_if_they_do(tmp_p
 
 def test_node_with_horde_stays_unless_the_policy_asks_for_its_removal(tmp_path):
     with beams(3) as nodes:
-        join(nodes)
+        run(nodes, tmp_path)
         load_horde(nodes[2])
         assert run(nodes[:2], tmp_path, policy={"absent_for": 300})["verdict"] == "changing"
         result = run(nodes[:2], tmp_path)

@@ -9,7 +9,7 @@ import pytest
 
 from tests.harness.dns.faults import faulty_nameserver, records
 from tests.harness.erlang.beam import beams, join, wait_whole
-from tests.harness.erlang.clusters import run_once, topology
+from tests.harness.erlang.clusters import NO_GUESTS, run_once, topology
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.simulation.runs import refusals
 
@@ -180,7 +180,8 @@ def test_schedule_keeps_a_node_that_the_user_has_joined_until_a_person_decides(s
     old, (new, _other), _green = sides
     run("laptop", old, "schedule", handover=0)
     join([*old, new])
-    result = run_once(topology([node.name for node in old], new.port), memory=str(tmp_path / "state"))
+    assert run("laptop", old, "schedule", handover=0)["removable"] == [new.name]
+    result = run_once(topology([node.name for node in old], new.port, NO_GUESTS), memory=str(tmp_path / "state"))
     assert (refusals(result), result["verdict"], old[0].downs()) == ({new.name: "never_listed"}, "not_whole", [])
     if remedy == "list it":
         run("laptop", [*old, new], "schedule", handover=0)

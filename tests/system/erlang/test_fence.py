@@ -21,7 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import MODES, heal, join_by_one_link, keep_reconnecting, lost_links
 
-FENCE = {"fence": True}
+FENCE = {"fence": True, "prune_live": True}
 
 pytestmark = pytest.mark.long
 

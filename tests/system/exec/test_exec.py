@@ -16,8 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common i
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 
+from tests.harness.erlang.clusters import run_once
 from tests.harness.exec.files import FileCluster, shell
 from tests.harness.messages import mentions
 from tests.harness.outcomes import problem_of
@@ -32,9 +32,13 @@ def test_exec_driver_connects_every_pair_and_prunes_a_node_from_every_member(fil
     assert files.heal()["changed"] is False
 
     *staying, stray = files.names
-    assert files.heal(staying)["refused"][0]["reason"] == "prune_live"
-    assert files.heal(staying, policy={"prune_live": False}, driver_config={"reversible": True})["changed"] is False
-    result = files.heal(staying, driver_config={"reversible": True})
+    assert files.heal(staying, driver_config={"reversible": True})["changed"] is False, "without a state, it is a guest"
+    assert files.heal_after_deleting(staying)["refused"][0]["reason"] == "prune_live"
+    assert (
+        files.heal_after_deleting(staying, policy={"prune_live": False}, driver_config={"reversible": True})["changed"]
+        is False
+    )
+    result = files.heal_after_deleting(staying, driver_config={"reversible": True})
     assert (result["converged"], {link["observer"] for link in result["pruned"]}) == (True, set(staying))
     assert not any(stray in files.peers(name) for name in staying)
     assert files.heal(staying)["changed"] is False
@@ -47,7 +51,7 @@ def test_disconnect_command_runs_once_if_the_cluster_propagates_the_removal(file
     calls = files.directory / "calls"
     spread = f'echo "$1" >>{calls}; (sleep 0.3; rm {files.directory}/*/"$2") >/dev/null 2>&1 &'
     options: dict[str, Any] = {"driver_config": {"reversible": True, "transitive": True}}
-    result = files.heal(staying, disconnect=shell(spread, "{observer}", "{node}"), **options)
+    result = files.heal_after_deleting(staying, disconnect=shell(spread, "{observer}", "{node}"), **options)
     assert (result["changed"], result["refused"], result["warnings"]) == (True, [], [])
     assert len(result["pruned"]) == 3
     assert calls.read_text().split() == [staying[0]]
@@ -77,7 +81,9 @@ def test_member_stuck_in_the_leaving_state_is_reported_and_not_pruned(
         (["web1"], {"prune_live": True}, "prune"),
     ):
         policy = {**shared["policy"], **policy}
-        result = converge(parse_topology({**shared, "policy": policy, "config": {"nodes": names}}), False, 5).values
+        result = run_once(
+            parse_topology({**shared, "policy": policy, "config": {"nodes": names}}), memory=str(tmp_path / "state")
+        )
         assert (result["changed"], result["converged"], result["islands"]) == (False, False, [["web1", "web2"]])
         assert result["refused"] == [{"node": "web2", "action": action, "operation": None, "reason": "unsteady"}]
 
@@ -156,7 +162,7 @@ def test_removal_of_several_nodes_is_verified_only_on_the_remaining_members(tmp_
     staying, strays = files.names[:4], files.names[4:]
     forget = 'cd "$1"; rm -f ' + ("10.0.0.[1-4]/$2 $2/10.0.0.[1-4]" if they_stay else "*/$2; rm -rf $2")
     options: dict[str, Any] = {"driver_config": {"reversible": True, "transitive": True}}
-    result = files.heal(staying, disconnect=shell(forget, str(tmp_path), "{node}"), **options)
+    result = files.heal_after_deleting(staying, disconnect=shell(forget, str(tmp_path), "{node}"), **options)
     assert (result["changed"], result["converged"], result["warnings"]) == (True, True, [])
     assert {link["node"] for link in result["pruned"]} == set(strays)
     left = [(event["event"], event["node"]) for event in result["events"] if event["node"] and "id" not in event]
@@ -203,7 +209,10 @@ def test_a_live_member_is_not_pruned_under_its_other_name(files: FileCluster) ->
     list_themselves(files)
     *known, real = files.names
     (files.directory / "alias").symlink_to(real)
-    options: dict[str, Any] = {"driver_config": {"reversible": True}, "policy": {"scope": ["*"], "max_prune": "100%"}}
+    options: dict[str, Any] = {
+        "driver_config": {"reversible": True},
+        "policy": {"scope": ["*"], "max_prune": "100%", "prune_live": True},
+    }
     for _run in range(2):
         result = files.heal([*known, "alias"], **options)
         assert (result["pruned"], result["refused"]) == (
@@ -218,7 +227,10 @@ def test_possible_alias_of_a_desired_member_is_not_pruned(files: FileCluster) ->
     list_themselves(files)
     *known, one, two = files.names
     (files.directory / "alias").symlink_to(two)
-    options: dict[str, Any] = {"driver_config": {"reversible": True}, "policy": {"scope": ["*"], "max_prune": "100%"}}
+    options: dict[str, Any] = {
+        "driver_config": {"reversible": True},
+        "policy": {"scope": ["*"], "max_prune": "100%", "prune_live": True},
+    }
     result = files.heal([*known, "alias"], **options)
     assert result["pruned"] == []
     assert mentions(" ".join(result["warnings"]), f"{one}, {two} were not pruned", "may be a desired node")
@@ -231,7 +243,7 @@ def test_two_nodes_linked_only_through_an_undesired_node_are_connected_directly(
     for name in (one, two):
         (files.directory / name / stray).touch()
         (files.directory / stray / name).touch()
-    result = files.heal([one, two])
+    result = files.heal_after_deleting([one, two])
     assert {link["node"] for link in result["connected"]} < {one, two}
     assert files.peers(one) == {two, stray}
     assert result["refused"] == [{"node": stray, "action": "prune", "operation": None, "reason": "prune_live"}]

@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.clock import within
-from tests.harness.erlang.clusters import with_warnings
+from tests.harness.erlang.clusters import run_once, with_warnings
 from tests.harness.exec.serf import Agent, agents, documented_inventory, is_whole, join, topology, wait_failed
 from tests.harness.rolling import maintain_once
 
@@ -124,15 +124,16 @@ def test_failed_agent_is_pruned_only_when_discovery_stops_listing_it() -> None:
         assert statuses(kept.name, staying) == {"failed"}
 
 
-def test_live_serf_agent_is_not_pruned() -> None:
+def test_live_serf_agent_is_not_pruned(tmp_path: Path) -> None:
     with agents(4) as nodes:
         join(nodes)
         *staying, stray = nodes
-        result = heal(staying)
+        run_once(parse_topology(topology(nodes)), inspects=True, memory=str(tmp_path))
+        result = run_once(parse_topology(topology(staying)), memory=str(tmp_path))
         assert (result["changed"], result["pruned"]) == (False, [])
         assert result["refused"] == [{"node": stray.name, "action": "prune", "operation": None, "reason": "prune_live"}]
         assert "no address for web4" in result["unreachable_nodes"][stray.name]
-        assert heal(staying, policy={"scope": None})["refused"][0]["reason"] == "no_scope"
+        assert heal(staying, policy={"scope": None, "prune_live": True})["refused"][0]["reason"] == "no_scope"
 
         result = heal(staying, policy={"prune_live": True})
         assert (result["changed"], result["pruned"]) == (False, [])
@@ -192,7 +193,7 @@ def test_serf_agent_discovered_under_a_wrong_name_is_reported_and_not_pruned() -
         options: dict[str, Any] = {
             "config": {"nodes": wanted},
             "driver_config": {"reversible": True},
-            "policy": {"max_prune": "100%"},
+            "policy": {"max_prune": "100%", "prune_live": True},
         }
         first = heal(nodes, **options)
         assert is_whole(nodes), "it was joined, by its address"

@@ -344,7 +344,7 @@ def test_renamed_experiment_does_not_delay_the_first_removal(ansible: Ansible, t
         join(four)
 
         def run(playbook: str, name: str, listed: list[Beam]) -> Mapping[str, Any]:
-            topology = static_mesh(listed, policy={"scope": ["app@*"], "confirmation_interval": 0})
+            topology = static_mesh(listed, policy={"scope": ["app@*"], "confirmation_interval": 0, "prune_live": True})
             file = {"plugin": "selfheal.cluster.nodes", "topologies": {name: topology}}
             write(tmp_path, {"prod.cluster.yml": json.dumps(file)})
             return ansible.playbook(f"selfheal.cluster.{playbook}", "-i", "prod.cluster.yml").ok().of(name, "")

@@ -14,7 +14,7 @@ from tests.harness.messages import mentions
 HEAL = {"selfheal.cluster.membership": {"topology": "chat"}}
 ROLE = {"import_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology_name": "chat"}}
 RESULT = {"set_fact": {"refused": "{{ converge_result.refused }}"}}
-OF_FILE = {"absent_for": 0, "scope": ["app@*"], "confirmation_interval": 0.1}
+OF_FILE = {"absent_for": 0, "prune_live": True, "scope": ["app@*"], "confirmation_interval": 0.1}
 KEEP = {"topology_policy": {"prune": False}}
 OTHER = {"topology_policy": {"max_prune": 2, "protect": ["10.9.9.9"], "prune": None}}
 

@@ -71,7 +71,9 @@ def test_verdict_listed_in_fail_on_fails_the_task_but_still_returns_the_result(
 def test_refused_prune_appears_as_a_warning_and_in_the_result(ansible: Ansible) -> None:
     with beams(3) as nodes:
         join(nodes)
-        run = ansible.task(MEMBERSHIP, **topology(nodes[:2], policy={"prune": False, "scope": ["app@*"]})).ok()
+        run = ansible.task(
+            MEMBERSHIP, **topology(nodes[:2], policy={"prune": False, "prune_live": True, "scope": ["app@*"]})
+        ).ok()
         result = result_of(run)
         assert (result["changed"], result["converged"]) == (False, False)
         assert [(line["node"], line["action"]) for line in result["refused"]] == [(nodes[2].name, "prune")]

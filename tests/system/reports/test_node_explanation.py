@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, join
-from tests.harness.erlang.clusters import topology
+from tests.harness.erlang.clusters import NO_GUESTS, topology
 from tests.harness.loopback import loopback_addresses
 
 STATUS = "selfheal.cluster.status"
@@ -48,7 +48,7 @@ def scenario() -> Iterator[Scenario]:
 
 
 def _explain(scenario: Scenario, node: str) -> dict[str, str]:
-    found = inspect_cluster(topology(scenario.listed, scenario.nodes[0].port), node=node).values["story"]
+    found = inspect_cluster(topology(scenario.listed, scenario.nodes[0].port, NO_GUESTS), node=node).values["story"]
     lines = {line["part"]: line["text"] for line in found["lines"]}
     assert len(lines) == len(found["lines"]) <= 13
     assert COOKIE not in json.dumps(lines)

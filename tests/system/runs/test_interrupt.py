@@ -33,7 +33,9 @@ pytestmark = pytest.mark.long
 
 
 def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
-    return static_mesh(nodes, topology="chat", policy={"scope": ["app@*"], "confirmation_interval": LONG, **policy})
+    return static_mesh(
+        nodes, topology="chat", policy={"scope": ["app@*"], "confirmation_interval": LONG, "prune_live": True, **policy}
+    )
 
 
 def deliver_sigterm(pid: int) -> None:

@@ -53,7 +53,9 @@ def test_each_event_runs_its_hook_once_and_check_mode_runs_none(ansible: Ansible
         first, second, third = (node.name.partition("@")[2] for node in (*newcomers, stray))
         (tmp_path / "hosts").write_text(f"web1 ip={first}\nweb3 ansible_host={third}\n")
         join([hub, stray])
-        file = _inventory(tmp_path, **_topology([hub, *newcomers], **files, policy={"max_prune": "1"}))
+        file = _inventory(
+            tmp_path, **_topology([hub, *newcomers], **files, policy={"max_prune": "1", "prune_live": True})
+        )
 
         checked = ansible.playbook(CONVERGE, "-i", str(file), "--check").ok()
         assert checked.of("chat", "selfheal.cluster.membership")["changed"] is True

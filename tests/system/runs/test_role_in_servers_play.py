@@ -159,7 +159,7 @@ def test_task_files_run_on_the_controller_and_keep_the_limits_of_the_call(hooked
     hooked.write("group_vars/all.yml", {"may_prune": True})
     hooked.write("group_vars/web.yml", {"may_prune": False})
     files = {"list_nodes_tasks": "list.yml", "connect_tasks": "change.yml", "disconnect_tasks": "change.yml"}
-    policy = {"scope": ["*"], "absent_for": 0, "confirmation_interval": 0}
+    policy = {"scope": ["*"], "absent_for": 0, "confirmation_interval": 0, "prune_live": True}
     chat = {"strategy": "static", "config": {"nodes": ["a", "b"]}, "policy": policy, **files}
     hooked.write("app.cluster.yml", {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": chat}})
     refusal = {"name": "afterwards", "debug": {"msg": "{{ converge_result.refused[0].reason }}"}}

@@ -24,6 +24,8 @@ def test_max_prune_and_pause_apply_across_playbook_runs(ansible: Ansible, tmp_pa
 
     with beams(4) as nodes:
         join(nodes)
+        write_inventory(4)
+        run("status")
         write_inventory(3)
         paused = run("pause", "-e", "for=2h", "-e", "why=upgrade")
         assert "(upgrade, " in paused

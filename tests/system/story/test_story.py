@@ -69,6 +69,6 @@ def test_awx_job_without_state_says_that_it_keeps_a_retired_member() -> None:
         place.list_hosts(site.machines[:2])
         output = " ".join(place.run().split())
         assert len(members_on(site.machines[2])) == 3
-        assert "refused to prune chat@web3: never_listed" in output
-        assert "approve its removal by name" in output
+        assert "stays as a guest" in output
+        assert "To remove the guest chat@web3" in output
         assert "the hook on_event misses the changes between jobs" in output

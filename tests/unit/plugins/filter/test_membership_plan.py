@@ -12,6 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.filter.membership_plan import 
 from ..module_utils._model.test_reasons import PLAIN, types_in
 
 REVERSIBLE = {"transitive": True, "reversible": True}
+NO_GUESTS = {"prune_live": True}
 
 
 def listing(*names: str, status: str = "complete") -> dict[str, Any]:
@@ -31,7 +32,7 @@ def test_fully_connected_cluster_is_converged_and_needs_no_action() -> None:
 
 def test_member_is_pruned_only_after_repeated_discoveries_confirm_its_absence() -> None:
     desired, views = listing("a@1", "a@2", "a@3"), mesh("a@1", "a@2", "a@3", "a@4")
-    options: dict[str, Any] = {"facts": REVERSIBLE, "node_basename": "a"}
+    options: dict[str, Any] = {"facts": REVERSIBLE, "node_basename": "a", "policy": NO_GUESTS}
     once = membership_plan(desired, views, **options)
     assert (once["prune"], [line["node"] for line in once["refused"]]) == ([], ["a@4"])
     for confirmed in (2, 7, True):
@@ -60,29 +61,37 @@ def test_one_dns_lookup_is_not_enough_to_prune_a_running_member(
 def test_node_that_is_still_running_is_not_pruned() -> None:
     desired = {**listing("a@1", "a@2", "a@3"), "still_running": ["a@4"]}
     views = mesh("a@1", "a@2", "a@3", "a@4")
-    plan = membership_plan(desired, views, facts=REVERSIBLE, node_basename="a", confirmed=True)
+    plan = membership_plan(desired, views, policy=NO_GUESTS, facts=REVERSIBLE, node_basename="a", confirmed=True)
     assert (plan["prune"], [line["reason"] for line in plan["refused"]]) == ([], ["still_running"])
 
 
-def test_live_member_is_not_pruned_if_the_driver_declares_no_capabilities() -> None:
+@pytest.mark.parametrize("facts", [{}, REVERSIBLE])
+def test_live_member_is_a_guest_whatever_the_driver_declares(facts: dict[str, bool]) -> None:
     plan = membership_plan(
-        listing("a@1", "a@2", "a@3"), mesh("a@1", "a@2", "a@3", "a@4"), node_basename="a", confirmed=True
+        listing("a@1", "a@2", "a@3"), mesh("a@1", "a@2", "a@3", "a@4"), facts=facts, node_basename="a", confirmed=True
     )
     assert plan["prune"] == []
-    assert [line["node"] for line in plan["refused"]] == ["a@4"]
+    assert [(line["node"], line["reason"]) for line in plan["keep"] if line["node"] == "a@4"] == [("a@4", "guest")]
 
 
 def test_partial_discovery_allows_connects_but_no_prunes() -> None:
     views = {**mesh("a@1", "a@2", "a@4"), "a@3": []}
     plan = membership_plan(
-        listing("a@1", "a@2", "a@3", status="partial"), views, facts=REVERSIBLE, node_basename="a", confirmed=True
+        listing("a@1", "a@2", "a@3", status="partial"),
+        views,
+        policy=NO_GUESTS,
+        facts=REVERSIBLE,
+        node_basename="a",
+        confirmed=True,
     )
     assert [line["node"] for line in plan["connect"]] == ["a@3"]
     assert plan["prune"] == []
 
 
 def test_nothing_is_pruned_if_the_policy_has_no_scope() -> None:
-    plan = membership_plan(listing("a@1", "a@2"), mesh("a@1", "a@2", "a@3"), facts=REVERSIBLE, confirmed=True)
+    plan = membership_plan(
+        listing("a@1", "a@2"), mesh("a@1", "a@2", "a@3"), policy=NO_GUESTS, facts=REVERSIBLE, confirmed=True
+    )
     assert plan["prune"] == []
 
 
@@ -143,6 +152,6 @@ def test_filter_returns_plain_strings_instead_of_enums() -> None:
     names = ["app@a", "app@b", "app@old", "other@c"]
     views = {name: [peer for peer in names if peer != name] for name in names}
     listing = {"status": "complete", "nodes": [{"name": name} for name in ("app@a", "app@b", "app@new")]}
-    result = membership_plan(listing, {**views, "app@new": []}, policy={"scope": ["app@*"]})
+    result = membership_plan(listing, {**views, "app@new": []}, policy={"scope": ["app@*"], **NO_GUESTS})
     assert all(result[key] for key in ("connect", "keep", "refused"))
     assert types_in(result) <= PLAIN

@@ -5,6 +5,7 @@
 
 import json
 from collections.abc import Callable, Mapping
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -33,7 +34,7 @@ class Cluster:
         self.options = {
             "strategy": "static",
             "config": {"nodes": list(desired)},
-            "policy": {"scope": ["*"], "confirmation_interval": 3, **options.pop("policy", {})},
+            "policy": {"scope": ["*"], "confirmation_interval": 3, "prune_live": True, **options.pop("policy", {})},
             "facts": {"transitive": True, "reversible": True},
             "topology": "web",
             "memory": "false",
@@ -196,15 +197,28 @@ def test_ineffective_disconnect_is_not_reported_as_a_prune() -> None:
     assert not end["result"]["converged"]
 
 
-def test_only_a_down_member_is_pruned_if_removal_is_not_reversible() -> None:
-    cluster = Cluster("abcxy", facts={"transitive": True}, policy={"max_prune": "2"})
+def shrinking(members: str, memory: Path, policy: Mapping[str, Any], **options: Any) -> Cluster:
+    """Return a cluster without ``policy.prune_live``, all of whose members an earlier run has seen listed."""
+    options |= {"memory": str(memory), "policy": {"prune_live": None, **policy}}
+    Cluster(members, desired=members, **options).run()
+    return Cluster(members, **options)
+
+
+def test_reversible_removal_prunes_a_live_member_but_no_guest(tmp_path: Path) -> None:
+    shrinking("abcx", tmp_path, {})
+    end = Cluster("abcxy", memory=str(tmp_path), policy={"prune_live": None}).run()
+    assert events(end) == [("left", "x")]
+
+
+def test_only_a_down_member_is_pruned_if_removal_is_not_reversible(tmp_path: Path) -> None:
+    cluster = shrinking("abcxy", tmp_path, {"max_prune": "2"}, facts={"transitive": True})
     cluster.down = {"x"}
     end = cluster.run()
     assert events(end) == [("left", "x"), ("prune_refused", "y")]
 
 
-def test_live_member_is_kept_if_the_driver_declares_no_capabilities() -> None:
-    cluster = Cluster("abcx", facts={})
+def test_live_member_is_kept_if_the_driver_declares_no_capabilities(tmp_path: Path) -> None:
+    cluster = shrinking("abcx", tmp_path, {}, facts={})
     end = cluster.run()
     assert cluster.step_names() == ["discover", "list", "end"]
     assert end["result"]["refused"] == [{"node": "x", "action": "prune", "operation": None, "reason": "prune_live"}]

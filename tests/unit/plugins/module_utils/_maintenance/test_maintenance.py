@@ -295,7 +295,7 @@ def test_absence_timer_of_a_member_starts_only_after_its_maintenance_ends(tmp_pa
 
 def test_mesh_node_in_maintenance_is_kept_while_other_unlisted_nodes_are_pruned(tmp_path: Path) -> None:
     cluster = Cluster(NAMES)
-    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster, max_prune="1")
+    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster, max_prune="1", prune_live=True)
     scene.begin(A)
     scene.listed = NAMES[1:4]
     result = scene.converge()
@@ -304,7 +304,7 @@ def test_mesh_node_in_maintenance_is_kept_while_other_unlisted_nodes_are_pruned(
 
 def test_ending_maintenance_reconnects_a_mesh_node_and_prunes_nothing(tmp_path: Path) -> None:
     cluster = Cluster(NAMES)
-    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster)
+    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster, prune_live=True)
     scene.begin("a")
     cluster.isolate(A)
     scene.listed = NAMES[:4]

@@ -18,7 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.protecti
 
 from tests.harness.planner import plan
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, RunsWithMemory, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithMemory, RunsWithoutGuests, pruned, refusals
 
 from .plans import IRREVERSIBLE, discovered, mesh, name, names, seen_down
 
@@ -30,7 +30,7 @@ def hosts(*numbers, form="web{}"):
 
 
 def protecting(tmp_path, cluster, *entries, **options):
-    return Runs(tmp_path, cluster, policy={"protect": list(entries), "max_prune": "100%"}, **options)
+    return RunsWithoutGuests(tmp_path, cluster, policy={"protect": list(entries), "max_prune": "100%"}, **options)
 
 
 @pytest.mark.parametrize(("form", "entry"), [("web{}", "web3"), ("web{}.example.net", "WEB3"), ("web{}", "w*3")])
@@ -144,5 +144,5 @@ def test_only_the_matching_hosts_of_other_topologies_are_stored_and_only_when_ne
 
 
 def test_unknown_name_keeps_a_running_member_without_a_state():
-    runs = RunsWithMemory("false", Cluster(FOUR), policy={"protect": ["web4"]})
+    runs = RunsWithMemory("false", Cluster(FOUR), policy={"protect": ["web4"], "prune_live": True})
     assert refusals(runs.converge(hosts(1, 2, 3))) == {name(4): "unplaced"}

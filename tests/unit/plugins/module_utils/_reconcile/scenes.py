@@ -129,7 +129,8 @@ class Scene(Runs):
     """
 
     def __init__(self, place, driver, options=(), **policy):
-        super().__init__(place, driver.cluster, policy={"absent_for": 0, **policy}, **dict(options))
+        no_guests = {"prune_live": True} if driver.rules.is_mesh else {}
+        super().__init__(place, driver.cluster, policy={"absent_for": 0, **no_guests, **policy}, **dict(options))
         self.driver, self.is_remote, self._changes = driver, False, []
         self.copy = ProjectCopy()
 

@@ -59,7 +59,7 @@ class Run:
                 "topology": "chat",
                 "strategy": "static",
                 "config": {"nodes": []},
-                "policy": {"scope": ["app@*"], "confirmations": 1, "max_prune": "100%", **policy},
+                "policy": {"scope": ["app@*"], "confirmations": 1, "max_prune": "100%", "prune_live": True, **policy},
             }
         )
         self._reconciler = Reconciler(topology, driver, self.record, self._poll)

@@ -53,7 +53,9 @@ def test_unknown_name_stops_the_run_before_any_change(tmp_path):
 
 
 def test_empty_list_removes_nothing(tmp_path):
-    assert refusals(RunsWithoutGuests(tmp_path, Cluster(FIVE), remove=[]).converge(names(1, 2, 3, 4))) == {name(5): "not_named"}
+    assert refusals(RunsWithoutGuests(tmp_path, Cluster(FIVE), remove=[]).converge(names(1, 2, 3, 4))) == {
+        name(5): "not_named"
+    }
 
 
 def test_run_fails_if_the_source_is_empty(tmp_path):

@@ -32,7 +32,7 @@ def run(monkeypatch: pytest.MonkeyPatch):
                 "topology": "chat",
                 "strategy": "static",
                 "config": {"nodes": []},
-                "policy": {"scope": ["app@*"], "confirmation_interval": 0, **policy},
+                "policy": {"scope": ["app@*"], "confirmation_interval": 0, "prune_live": True, **policy},
             }
         )
         return _reconcile.converge(topology, check, 5).values

@@ -134,7 +134,13 @@ class SelfHealing(RuleBasedStateMachine):
                 "topology": "chat",
                 "strategy": "static",
                 "config": {"nodes": []},
-                "policy": {"scope": ["app@*"], "confirmation_interval": 0, "max_prune": "100%", **(policy or {})},
+                "policy": {
+                    "scope": ["app@*"],
+                    "confirmation_interval": 0,
+                    "max_prune": "100%",
+                    "prune_live": True,
+                    **(policy or {}),
+                },
             }
         )
         record = RunRecord("chat", True, check)

@@ -323,8 +323,8 @@ def test_refusal_after_an_edit_says_when_the_wait_ends_and_how_to_end_it(tmp_pat
 @pytest.mark.parametrize("interval", [60, 6 * 3600])
 def test_overlapping_topologies_with_the_same_name_do_not_prune_each_others_nodes(tmp_path: Path, interval) -> None:
     """This happens with two inventories that each cover one region plus some shared nodes."""
-    one = Runs(tmp_path, Cluster(names(1, 2, 3, 4)))
-    other = Runs(tmp_path, one.cluster, one.clock, policy={"scope": ["*"]})
+    one = RunsWithoutGuests(tmp_path, Cluster(names(1, 2, 3, 4)))
+    other = RunsWithoutGuests(tmp_path, one.cluster, one.clock, policy={"scope": ["*"]})
     for _run in range(3):
         assert refusals(other.converge(names(1, 2, 4))).keys() <= names(3)
         one.clock.advance(30)

@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE, export_awx_launch
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.vault import describe_missing_password
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import removal_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import removals_for_approval
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.trial import explain_stateless_refusals

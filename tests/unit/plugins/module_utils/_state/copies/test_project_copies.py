@@ -25,6 +25,7 @@ from ..._planner.plans import name, names
 
 OLD, NEW = names(1, 2, 3), names(1, 2, 4)
 SCHEDULE = "the schedule"
+NO_GUESTS = {"prune_live": True}
 
 
 class Copies(Runs):
@@ -137,7 +138,7 @@ def test_mistaken_list_that_changed_nothing_leaves_the_schedule_whole(tmp_path, 
 
 
 def test_node_of_a_list_that_changed_nothing_is_kept_once_it_joins(tmp_path):
-    runs = Copies(tmp_path)
+    runs = Copies(tmp_path, policy=NO_GUESTS)
     runs(SCHEDULE).converge(OLD)
     runs("laptop").converge(OLD | names(9))
     assert runs(SCHEDULE).converge(OLD)["verdict"] == "whole"
@@ -316,7 +317,7 @@ def test_broker_that_an_operator_has_removed_after_a_refused_run_is_not_added_ba
 
 
 def test_schedule_keeps_the_node_of_an_unapplied_list_that_another_list_has_replaced(tmp_path):
-    runs = Copies(tmp_path)
+    runs = Copies(tmp_path, policy=NO_GUESTS)
     runs(SCHEDULE).converge(OLD)
     runs("laptop").converge(OLD | names(9))
     for copy in ("laptop", SCHEDULE):
@@ -336,7 +337,7 @@ def joins_by_itself(runs: Copies, number: int) -> None:
 
 @pytest.mark.parametrize("preview", ["status", "check mode", "none"])
 def test_schedule_keeps_a_member_that_no_list_had(tmp_path, preview):
-    runs, grown = Copies(tmp_path), names(1, 2, 3, 4)
+    runs, grown = Copies(tmp_path, policy=NO_GUESTS), names(1, 2, 3, 4)
     runs(SCHEDULE).converge(OLD)
     joins_by_itself(runs, 4)
     if preview != "none":
@@ -348,6 +349,15 @@ def test_schedule_keeps_a_member_that_no_list_had(tmp_path, preview):
     assert runs(SCHEDULE).converge(grown)["verdict"] == "whole"
     assert runs.open_state().store.state.never_listed == frozenset()
     assert pruned(runs(SCHEDULE).converge(OLD)) == [name(4)], "an earlier list had it"
+
+
+@pytest.mark.parametrize("copy", ["laptop", SCHEDULE])
+def test_running_node_that_no_list_had_is_a_guest_and_no_trouble(tmp_path, copy):
+    runs = Copies(tmp_path)
+    runs(copy).converge(OLD)
+    joins_by_itself(runs, 4)
+    result = runs(copy).converge(OLD)
+    assert (result["verdict"], result["changed"], result["removable"]) == ("whole", False, [name(4)])
 
 
 def test_warning_names_the_node_that_the_schedule_may_remove_because_an_earlier_list_had_it(tmp_path):
@@ -369,10 +379,12 @@ def test_warning_promises_no_removal_only_if_the_schedule_is_behind(copies):
 @pytest.mark.parametrize(
     ("copy", "listed", "options"),
     [
-        pytest.param("laptop", OLD, {}, id="a run by hand"),
+        pytest.param("laptop", OLD, {"policy": NO_GUESTS}, id="a run by hand"),
         pytest.param(SCHEDULE, generated(OLD), {"policy": {"prune_live": True}}, id="a generated list"),
         pytest.param(SCHEDULE, OLD, {"remove": [name(4)]}, id="named"),
-        pytest.param(SCHEDULE, OLD, {"policy": {"prune_unauthoritative": True}}, id="allowed by the policy"),
+        pytest.param(
+            SCHEDULE, OLD, {"policy": {"prune_unauthoritative": True, **NO_GUESTS}}, id="allowed by the policy"
+        ),
     ],
 )
 def test_member_that_no_list_had_is_removed(tmp_path, copy, listed, options):

@@ -152,7 +152,9 @@ def test_claim_stays_unless_all_runs_only_read_from_one_local_file(tmp_path, exp
         experiment.converges, experiment.file = False, first
         experiment.inspect(FIVE)
     define(first, new=DNS)
-    assert refusals(RunsWithoutGuests(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)) == {name(5): "claimed"}
+    assert refusals(RunsWithoutGuests(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)) == {
+        name(5): "claimed"
+    }
 
 
 def test_one_command_ends_the_claims_of_all_topologies(tmp_path):

@@ -26,7 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.st
 
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Clock, Runs, refusals
+from tests.harness.simulation.runs import Clock, Runs, RunsWithoutGuests, refusals
 
 from ..._planner.plans import name, names
 
@@ -43,7 +43,7 @@ sys.stdin.read()
 @pytest.fixture
 def runs(tmp_path: Path) -> Runs:
     """A cluster in which node 3 needs to be connected."""
-    return Runs(tmp_path, Cluster(names(1, 2), names(3)))
+    return RunsWithoutGuests(tmp_path, Cluster(names(1, 2), names(3)))
 
 
 @pytest.fixture
@@ -168,7 +168,7 @@ def test_longer_pause_wins_if_both_the_option_and_the_state_file_set_a_pause(tmp
 def test_prune_is_confirmed_again_if_another_run_had_the_lock_during_confirmation(tmp_path: Path) -> None:
     attempts = []
 
-    class Overtaken(Runs):
+    class Overtaken(RunsWithoutGuests):
         async def _discover(self, found: Discovery, attempt: int) -> Discovery:
             attempts.append(attempt)
             other = FileLock(str(self.folder), "2027-01-15 08:00 UTC")

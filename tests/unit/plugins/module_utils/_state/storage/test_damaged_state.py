@@ -26,7 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.re
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, RunsWithoutGuests, RunsWithMemory, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithMemory, RunsWithoutGuests, pruned, refusals
 
 from ..._planner.plans import discovered, mesh, name, names
 
@@ -37,7 +37,7 @@ TEN_MINUTES = {"absent_for": 600}
 @pytest.fixture
 def runs(tmp_path: Path) -> Runs:
     """Runs in which node 5 has been absent so long that the next poll allows pruning it."""
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _poll in range(3):
         runs.inspect(names(1, 2, 3, 4))
         runs.clock.advance(200)
@@ -333,7 +333,7 @@ def test_run_warns_and_continues_without_file_locks(runs: Runs, monkeypatch) -> 
 
 @pytest.mark.parametrize("years", [1, -1])
 def test_clock_jump_of_a_year_does_not_cause_an_early_prune(tmp_path: Path, years) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.converge(names(1, 2, 3, 4))
     for reboot in (False, True, True):
         runs.clock.shift_wall_clock(years * 365 * 86400)

@@ -24,7 +24,7 @@ from tests.harness.simulation.runs import Runs, RunsWithMemory, pruned, refusals
 from ..._planner.plans import name, names
 
 FIVE, FOUR = names(1, 2, 3, 4, 5), names(1, 2, 3, 4)
-ANY_MEMBER = {"prune_unauthoritative": True}
+ANY_MEMBER = {"prune_unauthoritative": True, "prune_live": True}
 """The policy with which a schedule also removes a member that none of its lists has had."""
 ROOT_MOUNT = "1 0 0:1 / / rw - overlay overlay rw\n"
 
