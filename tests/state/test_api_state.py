@@ -73,7 +73,7 @@ def test_growing_revision_is_written_only_with_another_change(memory, relay):
 
 
 def test_run_only_connects_a_mesh_while_the_api_is_down(memory, relay):
-    runs = RunsWithMemory(memory, Cluster(frozenset(FIVE[1:]), {FIVE[0]}))
+    runs = RunsWithMemory(memory, Cluster(frozenset(FIVE[1:]), {FIVE[0]}), policy={"prune_live": True})
     runs.cluster.complete(frozenset(FIVE[1:]))
     relay.is_down = True
     result = runs.converge(FIVE[:4])

@@ -193,7 +193,7 @@ def _find_guests(
 
 
 def _keep_guest(name: str, discovery: Discovery, absence: AbsenceEvidence) -> Action:
-    if not (absence.clock or absence.state_problem):
+    if absence.no_timers or not absence.clock:
         detail = (
             "the node runs, and no state shows that the source has ever listed it, so it stays as a guest. If it "
             "should leave, stop it, or name it in converge_remove. A run without a state prunes running nodes by "

@@ -60,7 +60,7 @@ def _describe_versions(results: Sequence[TopologyResult]) -> str:
 
 
 def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]) -> Iterator[TableLine]:
-    """Yield, for each topology, the commands that override its refusals or remove its guests. They are never wrapped."""
+    """Yield, for each topology, the commands that override refusals or remove guests. They are never wrapped."""
     for result in latest_results_by_name(results):
         keys = [key for key in result.awaiting_approval if _PLAIN_NAME.fullmatch(key)]
         is_deploy = result.verdict == Verdict.CHANGING and not result.table  # the old nodes stop by themselves

@@ -395,7 +395,7 @@ def test_prune_is_not_reported_as_done_if_no_member_can_confirm_it(monkeypatch: 
                 node.freeze()
 
         monkeypatch.setattr(pruner.ErlangPruner, "disconnect_from_all_peers", freeze_all)
-        result = heal(staying, driver_config={"timeout": 3})
+        result = heal(staying, policy=NO_GUESTS, driver_config={"timeout": 3})
         for node in nodes:
             node.thaw()
         assert (result["changed"], result["pruned"]) == (False, [])

@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model import gra
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import harm_watch
 
 from tests.harness.erlang.beam import Beam, beam, beams, join, wait_whole
-from tests.harness.erlang.clusters import SLOW_TICKS, lost_links, run_once, topology
+from tests.harness.erlang.clusters import NO_GUESTS, SLOW_TICKS, lost_links, run_once, topology
 from tests.harness.firewall import dropping
 from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
@@ -134,7 +134,7 @@ def test_draining_member_is_linked_to_a_new_node_and_stays_while_a_member_is_sil
     member, draining, silent, new = nodes
     join(nodes[:3])
     silent.freeze()
-    result = run([member, silent, new], tmp_path, driver_config={"timeout": 4})
+    result = run([member, silent, new], tmp_path, policy=NO_GUESTS, driver_config={"timeout": 4})
     assert [(one["node"], one["reason"]) for one in result["refused"]] == [(draining.name, "no_answer")]
     assert new.peers() == {member.name, draining.name}
 
@@ -273,7 +273,7 @@ def test_node_that_was_listed_and_never_joined_is_not_linked(nodes: list[Beam], 
 
 def test_node_that_a_run_with_another_state_has_fenced_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
     run(nodes, tmp_path / "schedule")
-    assert run(nodes[:3], tmp_path / "laptop", policy={"fence": True})["pruned"]
+    assert run(nodes[:3], tmp_path / "laptop", policy={"fence": True, **NO_GUESTS})["pruned"]
     assert not run(nodes[:3], tmp_path / "schedule", policy={**HANDOVER, "fence": True})["changed"]
 
 
@@ -286,7 +286,7 @@ def test_old_side_is_not_linked_after_the_time_of_the_handover(nodes: list[Beam]
 
 def test_handover_without_state_keeps_the_member_and_says_why(nodes: list[Beam]) -> None:
     join(nodes)
-    result = run(nodes[:3], Path("false"), policy=HANDOVER)
+    result = run(nodes[:3], Path("false"), policy={**HANDOVER, **NO_GUESTS})
     assert [(one["node"], one["reason"]) for one in result["refused"]] == [(nodes[3].name, "no_memory")]
 
 

@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, is_whole, join, wait_whole
-from tests.harness.erlang.clusters import heal, lost_links, run_once, topology
+from tests.harness.erlang.clusters import NO_GUESTS, heal, lost_links, run_once, topology
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, part, rabbits
 from tests.harness.loopback import loopback_addresses
 from tests.harness.messages import mentions
@@ -216,13 +216,13 @@ def test_nodes_that_share_a_mnesia_table_are_not_disconnected(tmp_path: Path) ->
         start_mnesia([one, other], tmp_path)
         share(one, other)
         for wanted, stray in (([one, third], other), ([one, other], third)):
-            result = heal(wanted)
+            result = heal(wanted, policy=NO_GUESTS)
             assert is_unchanged_and_not_converged(result)
             assert refused(result) == {("prune", stray.name, "other_membership")}
             assert "mnesia:del_table_copy" in str(result["refusal_causes"])
         # A node whose Mnesia is stopped is still in the other node's schema.
         other.eval("mnesia:stop()")
-        assert refused(heal([one, third])) == {("prune", other.name, "other_membership")}
+        assert refused(heal([one, third], policy=NO_GUESTS)) == {("prune", other.name, "other_membership")}
         assert lost_links(nodes) == {}
 
         other.eval("sys:suspend(global_name_server)")
@@ -331,7 +331,7 @@ def test_node_that_runs_mnesia_without_shared_tables_can_be_pruned(tmp_path: Pat
         join(nodes)
         start_mnesia([one, other], tmp_path)
         third.eval("application:load(mnesia)")
-        result = heal([one, third])
+        result = heal([one, third], policy=NO_GUESTS)
         assert (result["converged"], result["reasons"]) == (True, [])
         assert [action["node"] for action in result["pruned"]] == [other.name]
         assert third.eval("[code:is_loaded(Module) || Module <- [mnesia, mnesia_lib, rabbit]]") == "[false,false,false]"

@@ -81,7 +81,7 @@ def test_no_node_is_pruned_if_the_run_is_interrupted_while_confirming_the_prune(
         assert is_whole(nodes)
         assert lost_links(nodes) == {}
         wait_until(lambda: stray.names("nodes(hidden)") == frozenset(), EXIT_TIMEOUT, "the connection to be closed")
-        again = heal(staying)
+        again = heal(staying, policy={"prune_live": True})
         assert (again["changed"], again["converged"]) == (True, True)
 
 
