@@ -43,8 +43,8 @@ FIXTURES = ROOT / "tests/unit/compatibility"
 FIXTURE_TIME = json.loads(next(FIXTURES.glob("state-v1/chat-*/state.json")).read_text())["saved"]["time"]
 
 
-def five(memory, **options):
-    return RunsWithMemory(memory, Cluster(frozenset(FIVE)), **options)
+def five(memory, policy=frozendict(), **options):
+    return RunsWithMemory(memory, Cluster(frozenset(FIVE)), policy={"prune_live": True, **policy}, **options)
 
 
 def test_healthy_fleet_makes_one_list_request_and_writes_every_five_minutes(memory, relay):
@@ -76,7 +76,7 @@ def test_growing_revision_is_written_only_with_another_change(memory, relay):
 
 
 def test_run_only_connects_a_mesh_while_the_api_is_down(memory, relay):
-    runs = RunsWithMemory(memory, Cluster(frozenset(FIVE[1:]), {FIVE[0]}))
+    runs = RunsWithMemory(memory, Cluster(frozenset(FIVE[1:]), {FIVE[0]}), policy={"prune_live": True})
     runs.cluster.complete(frozenset(FIVE[1:]))
     relay.is_down = True
     result = runs.converge(FIVE[:4])

@@ -33,7 +33,9 @@ pytestmark = pytest.mark.long
 
 
 def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
-    return static_mesh(nodes, topology="chat", policy={"scope": ["app@*"], "confirmation_interval": LONG, **policy})
+    return static_mesh(
+        nodes, topology="chat", policy={"scope": ["app@*"], "confirmation_interval": LONG, "prune_live": True, **policy}
+    )
 
 
 def deliver_sigterm(pid: int) -> None:
@@ -79,7 +81,7 @@ def test_no_node_is_pruned_if_the_run_is_interrupted_while_confirming_the_prune(
         assert is_whole(nodes)
         assert lost_links(nodes) == {}
         wait_until(lambda: stray.names("nodes(hidden)") == frozenset(), EXIT_TIMEOUT, "the connection to be closed")
-        again = heal(staying)
+        again = heal(staying, policy={"prune_live": True})
         assert (again["changed"], again["converged"]) == (True, True)
 
 
