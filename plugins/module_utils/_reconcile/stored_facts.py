@@ -32,7 +32,7 @@ def read_absence_evidence(state: TopologyState, discovery: Discovery, observatio
         pods=find_pods(stored) if discovery.pending_pods else {},
         returned=state.evictions.find_returned(observation),
         never_listed=frozenset(unknown),
-        once_listed=find_once_listed(stored, observation),
+        once_listed=find_once_listed(stored, discovery, observation),
         aliases=stored.aliases,
     )
     if store.backend:

@@ -6,7 +6,7 @@
 import pytest
 
 from tests.harness.ansible.command import Ansible
-from tests.harness.erlang.beam import COOKIE, beams, is_whole, wait_whole
+from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import clear_link_events, lost_links
 from tests.harness.simulation.runs import pruned
 
@@ -90,3 +90,12 @@ def test_command_has_the_override_if_the_policy_forbids_to_prune_running_nodes(m
     *staying, last = nodes
     mine.ansible.paste(mine.run(nodes[:3], prune_live=False), f"To remove {last.name}").ok()
     assert (last.peers(), is_whole(staying)) == (frozenset(), True)
+
+
+def test_node_that_was_restarted_since_this_state_saw_it_listed_is_pruned(mine, nodes):
+    deleted, *staying = nodes
+    deleted.restart()
+    deleted.wait_ready()
+    join(nodes)
+    assert pruned(result(mine.run(nodes[1:3]))) == [deleted.name]
+    assert (deleted.peers(), is_whole(staying)) == (frozenset(), True)

@@ -41,14 +41,18 @@ def record_listed_before_edit(state: State, reading: ClusterReading) -> State:
     return with_records(state, {name: known.get(name)._replace(was_listed=True) for name in names})
 
 
-def find_once_listed(state: State, observation: Observation) -> frozenset[str]:
-    """Return the nodes that the source has listed. Another process that has taken over a name does not count."""
+def find_once_listed(state: State, discovery: Discovery, observation: Observation) -> frozenset[str]:
+    """Return the nodes that the source has listed.
+
+    In a generated list, another process that has taken over a name does not count. A written name outlasts a restart.
+    """
 
     def is_listed_process(name: str, node: KnownNode) -> bool:
         stored = node.process or node.eviction
         if not stored:
             return node.was_listed
-        return stored.incarnation in ("", observation.incarnations.get(name, stored.incarnation))
+        is_same = stored.incarnation in ("", observation.incarnations.get(name, stored.incarnation))
+        return is_same or not discovery.may_generate(name)
 
     return frozenset(name for name, node in state.known_nodes.records.items() if is_listed_process(name, node))
 
