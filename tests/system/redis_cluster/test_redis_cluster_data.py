@@ -136,7 +136,17 @@ def test_list_that_a_sample_underestimates_evicts_nothing(cluster: Cluster, loss
     assert_refused(cluster.heal(cluster[1:], LIVE), "refused MEMORY: NOPERM")
 
 
-def test_receiver_without_maxmemory_gets_keys_only_if_that_risk_is_accepted(cluster: Cluster) -> None:
+def test_receiver_without_maxmemory_gets_a_few_keys(cluster: Cluster) -> None:
+    for node in cluster:
+        node.configure(maxmemory=0)
+    result = cluster.heal(cluster[1:], LIVE)
+    assert (result["verdict"], len(result["pruned"]), cluster.missing()) == ("whole", 1, []), messages(result)
+
+
+def test_receiver_without_maxmemory_becomes_the_fullest_only_if_that_risk_is_accepted(cluster: Cluster) -> None:
+    for node in cluster:
+        (tag,) = keys_in_slots(node.slots, 1)
+        node.pipeline([("SET", f"{{{tag}}}{number}", os.urandom(100_000)) for number in range(200)])
     cluster[1].configure(maxmemory=0)
     assert cluster.check(cluster, LIVE)["verdict"] == "whole"
     refused = cluster.heal(cluster[1:], LIVE)

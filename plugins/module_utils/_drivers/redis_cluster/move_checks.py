@@ -11,7 +11,7 @@ from ..._model.reasons import Reason
 from .divided_slots import describe_divided_slots
 from .layout import Layout
 from .placement import SlotMove
-from .proofs import doubt_move, refuse_doubts
+from .proofs import doubt_memory, doubt_move, refuse_doubts
 from .server import describe_missing_users, why_data_cannot_be_loaded
 from .shards import slot_count
 
@@ -38,9 +38,10 @@ def why_slots_may_not_move(layout: Layout, moves: Sequence[SlotMove], new_replic
         if problem:
             return Refusal(f"the slots cannot move to {target}: {problem}", Reason.DATA)
     pairs = ((layout.servers[move.source], layout.servers[move.target]) for move in moves)
-    return refuse_doubts(
-        (one for pair in pairs for one in doubt_move(*pair, layout.accept_eviction)), layout.accept_loss
-    )
+    doubts = [one for pair in pairs for one in doubt_move(*pair, layout.accept_eviction)]
+    primaries = [layout.servers[name] for name in layout.slot_counts_by_primary if name in layout.servers]
+    doubts += (one for name, size in needed.items() for one in doubt_memory(layout.servers[name], size, primaries))
+    return refuse_doubts(doubts, layout.accept_loss)
 
 
 def _why_receiver_is_unfit(layout: Layout, move: SlotMove, new_replicas: int) -> Refusal | None:

@@ -16,6 +16,8 @@ from .server import Server
 
 _ALLOW_CONFIG = "Allow CONFIG GET (+config|get)"
 _FSYNC: dict[str | None, int] = {"no": 0, "everysec": 1, "always": 2}
+_SMALL = 0.25
+"""The growth of a process that is taken to fit in its container. Ordinary writes and a snapshot need as much."""
 
 
 class Doubt(NamedTuple):
@@ -60,8 +62,17 @@ def doubt_move(source: Server, target: Server, accept_eviction: bool) -> Iterato
     for server in (one for one in (source, target) if source.report.keys and one.report.settings is None):
         cause = f"the settings of {server.name} that limit the size of a moving key cannot be read. {_ALLOW_CONFIG}"
         yield Doubt("key_size", server, cause)
-    if source.report.keys and not target.number("maxmemory"):
-        cause = f"{target.name} has no maxmemory, so it could be killed for lack of memory, and lose the moved keys"
+
+
+def doubt_memory(target: Server, needed: int, primaries: Iterable[Server]) -> Iterator[Doubt]:
+    """Doubt that a receiver without maxmemory has room for so many bytes, unless the cluster shows that it has."""
+    is_small = needed <= _SMALL * max(target.number("used_memory"), target.number("used_memory_rss"))
+    is_usual = target.data_bytes + needed <= max(one.data_bytes for one in primaries)
+    if not (target.number("maxmemory") or is_small or is_usual):
+        cause = (
+            f"{target.name} would get about {needed:,} more bytes, and hold more than any primary does now. It has no "
+            "maxmemory, so it could be killed for lack of memory, and lose the moved keys"
+        )
         yield Doubt("maxmemory", target, f"{cause}. Set maxmemory below the limit of its host or container")
 
 

@@ -163,7 +163,6 @@ CACHE = {**UNCOUNTED, "info": {"maxmemory_policy": "allkeys-lru"}}
     ("source", "target", "accept_eviction", "expected"),
     [
         (UNLIMITED, {}, False, ""),
-        ({}, UNLIMITED, True, "maxmemory:2"),
         ({"keys": 0}, {**UNLIMITED, **NO_CONFIG}, False, ""),
         (NO_CONFIG, NO_CONFIG, False, "key_size:1 key_size:2"),
         (NO_USERS, {}, False, "acl_users:1"),
@@ -177,6 +176,28 @@ def test_move_needs_proof_that_the_keys_survive(source, target, accept_eviction,
     assert [one.name for one in doubts] == entries(expected)
 
 
+def using(size, **info):
+    return {"info": {"used_memory": str(size), **info}}
+
+
+@pytest.mark.parametrize(
+    ("needed", "fullest", "info", "is_doubted"),
+    [
+        pytest.param(25, 100, {}, False, id="small"),
+        pytest.param(26, 100, {}, True, id="not small"),
+        pytest.param(50, 100, {"used_memory_rss": "200"}, False, id="small beside the whole process"),
+        pytest.param(50, 150, {}, False, id="as full as the fullest"),
+        pytest.param(40, 150, {}, False, id="less full"),
+        pytest.param(51, 150, {}, True, id="fuller"),
+        pytest.param(51, 150, {"maxmemory": "999"}, False, id="the limit is known"),
+    ],
+)
+def test_receiver_without_maxmemory_may_grow_a_little_or_as_far_as_another_primary(needed, fullest, info, is_doubted):
+    target = server(2, **using(100, **{"maxmemory": "0", **info}))
+    doubts = proofs.doubt_memory(target, needed, [target, server(1, **using(fullest))])
+    assert [one.name for one in doubts] == entries("maxmemory:2") * is_doubted
+
+
 def libraries(**code):
     return {"report": {"libraries": code}}
 
@@ -187,7 +208,8 @@ NEW = {"primary": 0, "keys": 0}
 @pytest.mark.parametrize(
     ("changes", "unlisted", "expected", "step"),
     [
-        ({2: UNLIMITED}, [1, 4], "maxmemory:2", ("drain", 1)),
+        ({1: using(900), 2: using(900, maxmemory="0")}, [1, 4], "maxmemory:2", ("drain", 1)),
+        ({1: using(90), 2: using(900, maxmemory="0")}, [1, 4], "", ("drain", 1)),
         ({1: SAVES}, [1], "persistence:4", ("failover", 4)),
         ({1: {**NO_CONFIG, **NEEDS_REPLICAS}, 7: {"primary": 1}}, [7], "min_replicas:1", ("forget", 7)),
         ({1: {**NO_CONFIG, **NO_USERS, **NEEDS_REPLICAS}, 4: FAILED}, [4], "", ("forget", 4)),
