@@ -22,5 +22,10 @@ bugfixes:
     kubernetes strategy - a member of etcd, RabbitMQ, Redis or another member table stays while its pod is Pending, so that it can return
     with its volume. ``converge_remove`` still removes it.
   - >-
+    redis_cluster driver - slots now move to a node without ``maxmemory``, if it grows by at most a quarter or gets no fuller than the
+    fullest primary. A stock cluster refused every move of a key.
+  - >-
+    membership - ``remove`` accepts the name of the pod in which a member ran, also after the pod was deleted.
+  - >-
     redis_cluster driver - a failover waits while the replica rewrites its append-only file, and is refused if the replica has failed to
     create that file.

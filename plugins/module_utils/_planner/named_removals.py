@@ -39,6 +39,18 @@ def find_members(given: str, observation: Observation, known: Mapping[str, str])
     )
 
 
+def find_members_of_pod(
+    given: str, discovery: Discovery, observation: Observation, pods: Mapping[str, str]
+) -> list[str]:
+    """Return the members that ran in this pod. A former member comes before the one that now has the pod's name.
+
+    :param pods: maps members (see ``member_key``) to their pods, as ``namespace/name``.
+    """
+    ran_in = {name: pods.get(observation.member_key(name), "") for name in sorted(observation.members)}
+    found = [name for name, pod in ran_in.items() if pod and given in (pod, pod.partition("/")[2])]
+    return [name for name in found if name not in discovery.names] or found
+
+
 def explain_kept_members(
     keys: Set[str], discovery: Discovery, observation: Observation, plan: Plan, is_prediction: bool
 ) -> Iterator[str]:

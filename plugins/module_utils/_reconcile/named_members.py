@@ -11,9 +11,10 @@ from .._model.findings import Code, Finding
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import Policy
-from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members
+from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members, find_members_of_pod
 from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
+from .._state.rules.nodes import find_pods
 from .._state.topology_state import TopologyState
 
 
@@ -35,7 +36,11 @@ class NamedMembers:
         if not self._given or not observation.peer_lists:
             return policy
         known = self._state.table.source_names_by_member_id
-        found = {given: find_members(given, observation, known) for given in self._given}
+        pods = find_pods(self._state.store.state)
+        found = {
+            given: find_members(given, observation, known) or find_members_of_pod(given, discovery, observation, pods)
+            for given in self._given
+        }
         if absent := [given for given, members in found.items() if not members]:
             ever_seen = discovery.names | self._state.run_log.read_known_names()
             unknown = record.extras.unknown_names = [given for given in absent if given not in ever_seen]

@@ -52,4 +52,5 @@ def test_member_stays_while_its_pod_is_pending(lookup, ending):
         wait_until(lambda: run()["removable"], 60, "the command that removes the member")
         if ending == "deleted":
             api.remove_pod(last.name)
-        assert len(run(**{"remove": run(check=True)["removable"]} if ending == "named" else {})["pruned"]) == 1
+        named = {"remove": [f"{api.namespace}/{last.name}"]} if ending == "named" else {}
+        assert len(run(**named)["pruned"]) == 1

@@ -81,6 +81,13 @@ def record_places(state: State, reading: ClusterReading) -> State:
     Only a running member has reported its own ID. A dead member is matched to a listed node by address alone.
     """
     table, known = reading.observation.member_table, state.known_nodes
+    if reading.rules.is_mesh:
+        pods = (
+            node for node in reading.discovery.nodes if pod_of_node(node) and node.name in reading.observation.views
+        )
+        return with_records(
+            state, {one.name: known.get(one.name)._replace(ran_on=_identify_place(one)) for one in pods}
+        )
     if not (table and table.established):  # an empty node lists no old member
         return state
     places = {node.name: _identify_place(node) for node in reading.discovery.nodes}
@@ -99,7 +106,7 @@ def find_successors(state: State, nodes: Sequence[Node]) -> dict[str, str]:
 
 
 def find_pods(state: State) -> dict[str, str]:
-    """Return the pod in which each member ran, by member ID. It is empty for a member that ran elsewhere."""
+    """Return the pod in which each member ran, by its ID or name. It is empty for a member that ran elsewhere."""
     places = ((key, one.ran_on) for key, one in state.known_nodes.records.items() if one.ran_on)
     return {key: place.removeprefix(_POD) if place.startswith(_POD) else "" for key, place in places}
 

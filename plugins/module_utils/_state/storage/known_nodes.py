@@ -17,7 +17,7 @@ class KnownNode(NamedTuple):
     """The facts about one node. ``rules/forgetting.py`` decides when they end.
 
     ``listed_as``: the current or last name of a table's member in the source.
-    ``ran_on``: the pod or the listed node on which a table's member ran.
+    ``ran_on``: the pod in which a member ran. For a table's member without a pod, its listed node.
     ``address``: where the source last listed a member, if its table has only names. The incarnation is empty.
     ``was_listed``: whether the source has listed the node and now omits it.
     ``is_unknown_to_schedule``: whether a schedule has seen the member running, although no recent list had it.

@@ -70,3 +70,23 @@ def test_override_keeps_the_other_keys_and_the_state(tmp_path):
     assert set(pruned(runs.converge(TWO))) == names(3, 4)
     with pytest.raises(OptionError, match="policy_override: .*max_prune"):
         RunsWithoutGuests(tmp_path, cluster, policy_override={"max_prun": 3})
+
+
+@pytest.mark.parametrize("given", ["chat-2", "shop/chat-2"])
+@pytest.mark.parametrize("successor", [{}, {4: "chat-2"}], ids=["deleted", "replaced"])
+def test_member_is_found_by_the_name_of_its_deleted_pod(tmp_path, given, successor):
+    def listing(pods):
+        nodes = (Node(name(n), attributes={"namespace": "shop", "pod_name": pod}) for n, pod in pods.items())
+        return Discovery.complete(list(nodes))
+
+    def runs(**options):
+        return Runs(tmp_path, cluster, policy={"absent_for": "1d"}, **options)
+
+    cluster, staying = Cluster(names(1, 2, 3, *successor)), {1: "chat-0", 2: "chat-1"}
+    runs().converge(listing({**staying, 3: "chat-2"}))
+    assert not pruned(runs().converge(listing(staying | successor)))
+    with pytest.raises(RoundAborted, match="the source lists it"):
+        runs(remove=["chat-1"]).converge(listing(staying | successor))
+    with pytest.raises(RoundAborted, match="not a member"):
+        runs(remove=["other/chat-2"]).converge(listing(staying | successor))
+    assert pruned(runs(remove=[given]).converge(listing(staying | successor))) == [name(3)]

@@ -44,3 +44,21 @@ def test_observation_is_applied_to_what_another_run_has_stored_meanwhile(tmp_pat
     slow.recorder.record_observation(discovered(1, 2), mesh((1, 2, 3)), EXCLUSIVE)
     stored = runs.open_state().store.state
     assert (list(stored.pruned), list(stored.polls.missing)) == ([name(9)], [name(3)])
+
+
+def test_only_a_discovery_that_counts_as_a_poll_starts_a_timer(tmp_path):
+    runs = Runs(tmp_path, Cluster())
+    state = runs.open_state()
+    for listed, timed in (((1, 2), set()), ((), set()), ((1, 2), names(3))):
+        runs.clock.advance(1)
+        state.recorder.record_discovery(discovered(*listed))
+        seen = mesh((1, 2, 3) if state.store.state.gaps else (1, 2))
+        state.recorder.record_observation(discovered(*listed), seen, EXCLUSIVE)
+        assert state.store.state.polls.missing.keys() == timed
+
+
+def test_run_stores_only_evidence_until_it_is_started_as_a_converge(tmp_path):
+    recorder = Runs(tmp_path, Cluster()).open_state().recorder
+    assert (recorder.run.is_read_only, recorder.run.is_first_round) == (True, True)
+    recorder.record_discovery(discovered(1))
+    assert not recorder.run.is_first_round

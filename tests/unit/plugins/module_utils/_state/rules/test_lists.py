@@ -73,6 +73,14 @@ def test_checkout_that_git_refuses_stores_no_commit():
     assert (stored.commits, stored.base, stored.copies) == ((), None, ("laptop",))
 
 
+def test_superseded_list_does_not_pass_for_its_twins():
+    old = own_list(listing("abc"), ProjectCopy("old"))
+    state = discover(discover(discover(State(), listing("abc"), own=old), listing("abc")), AB)
+    state = discover(state, listing("abc"), own=old._replace(given=old.given._replace(twins="twins")))
+    assert state.node_lists[-1].names == {"a", "b"}
+    assert not any("twins" in one.copies for one in state.node_lists)
+
+
 def owner(entries, installation="", source_id="other", label="other"):
     return ListOwner(label, source_id, installation, frozenset(entries), frozenset(entries))
 

@@ -126,6 +126,14 @@ def test_process_is_stored_for_each_listed_node_that_is_clearly_a_member(discove
     assert state.list_owners or not stored
 
 
+def test_member_with_a_record_can_become_unknown_to_the_schedule():
+    state = State(known_nodes=KnownNodes({name(3): KnownNode(ran_on="a pod")}))
+    schedule = own_list(discovered(1, 2), ProjectCopy("schedule", is_schedule=True))
+    assert (
+        observe(state, discovered(1, 2), mesh((1, 2, 3)), own=schedule).known_nodes.get(name(3)).is_unknown_to_schedule
+    )
+
+
 def test_handover_counts_from_the_first_omission_at_which_the_new_side_answers():
     state = observe(State(), discovered(1, 2), running((1, 2)))
     for at, listed, seen, since in (

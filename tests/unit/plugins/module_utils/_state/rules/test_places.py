@@ -16,6 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.read
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 
+from ..._planner.plans import lettered
 from .readings import observe
 
 
@@ -66,3 +67,8 @@ def test_node_that_takes_over_in_a_maintenance_succeeds_all_earlier_members():
     state = end_maintenance(state, "b", table({"2": "b", "9": "z"}, {"1": "a"}), {"1": "b", "8": "unlisted"})
     state = end_maintenance(state, "c", table({"3": "c"}, {"1": "a", "2": "b", "9": "z"}), {"2": "c"})
     assert find_successors(state, [Node("c"), Node("z")]) == {**dict.fromkeys("123", "c"), "9": "z"}
+
+
+def test_pod_is_stored_for_each_node_of_a_mesh_that_responds():
+    listed = Discovery.complete([pod("chat-0", "a"), Node("b"), pod("chat-2", "c")])
+    assert find_pods(observe(State(), listed, lettered("ab"), stage=Stage.MAINTENANCE)) == {"a": "shop/chat-0"}
