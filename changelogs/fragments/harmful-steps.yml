@@ -25,6 +25,9 @@ bugfixes:
     redis_cluster driver - slots now move to a node without ``maxmemory``, if it grows by at most a quarter or gets no fuller than the
     fullest primary. A stock cluster refused every move of a key.
   - >-
+    rolling playbook - fails before the first stop if a later RabbitMQ member has a refusal that cannot clear. It restarted the others,
+    and then waited for its timeout.
+  - >-
     membership - ``remove`` accepts the name of the pod in which a member ran, also after the pod was deleted.
   - >-
     redis_cluster driver - a failover waits while the replica rewrites its append-only file, and is refused if the replica has failed to

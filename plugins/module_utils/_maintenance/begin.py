@@ -37,7 +37,9 @@ class Beginning:
         """Wait until the members can stop safely, record the maintenance, hand over their work, and check again."""
         session, request, outcome = self._session, self._session.request, self._session.outcome
         self._check_schedules(poll)
-        self._check_reboots(poll, members)
+        if not request.force:
+            self._check_reboots(poll, members)
+            self._check_later_members(poll, members)
         is_recorded = False
         while True:
             if not is_recorded:
@@ -93,7 +95,7 @@ class Beginning:
     def _check_reboots(self, poll: ClusterPoll, members: Selection) -> None:
         """Fail before the first stop if the tasks may reboot a machine whose members can never all stop."""
         request, rules = self._session.request, poll.rules
-        for names in members.rebooted if not request.force else ():
+        for names in members.rebooted:
             why = rules.why_members_can_never_stop_together(set(names))
             if why and any(one.code != Reason.MAINTENANCE for one in rules.may_stop(*names).obstacles):
                 raise RoundAborted(
@@ -101,6 +103,17 @@ class Beginning:
                     f"{request.reboot_task} may reboot that machine, so no member was stopped for it. Restart only the "
                     f"service, move members to other machines, or leave these out: -e rolling_skip={','.join(names)}"
                 )
+
+    def _check_later_members(self, poll: ClusterPoll, members: Selection) -> None:
+        """Fail before the first stop if ``rolling`` would wait in vain for a later member. Check mode visits each."""
+        request, why_never = self._session.request, poll.rules.why_member_can_never_stop
+        stuck = [] if request.check_mode else list(filter(why_never, request.later))
+        if stuck:
+            skip = f". To work on the other members first, add -e rolling_skip={','.join(stuck)}"
+            raise RoundAborted(
+                f"the run could not finish, because {stuck[0]} may not stop: {why_never(stuck[0])}"
+                f"{'' if any(map(why_never, members.names)) else skip}"
+            )
 
     async def _fail_if_play_would_wait_for_itself(self, poll: ClusterPoll, members: Selection) -> None:
         """Fail at once if the play's hosts move in step, and would wait for a maintenance that only they can end."""

@@ -50,7 +50,7 @@ class ReplicaGroup(NamedTuple):
 class StopRisk(Finding):
     """A cost of stopping one member. With a reason as its code, it refuses the stop. Otherwise it is a warning.
 
-    ``is_lasting``: for a joint risk, whether it would also exist in a healthy cluster.
+    ``is_lasting``: whether the risk would also exist in a healthy cluster, so that waiting does not end it.
     ``loses``: the names of the data that the stop deletes. The stop is refused unless ``policy.accept_loss`` has them.
     ``loses_majority``: whether the risk is only that a majority is lost, although all other members are healthy.
     """

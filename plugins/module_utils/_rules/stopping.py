@@ -155,6 +155,12 @@ class StopRules:
             return f"too few replicas of {abbreviate_names(lost)} would be left"
         return next((risk.cause for risk in self._joint_risks(names) if risk.refusal and risk.is_lasting), "")
 
+    def why_member_can_never_stop(self, name: str) -> str:
+        """Return why a running member's own settings or data refuse its stop until a person acts, if they do."""
+        risks = (*(one for one in self._readiness.risks if one.member == name), *self._unchecked_system_risks({name}))
+        lasting = (self._apply_accept_loss(one) for one in risks if one.is_lasting)
+        return next((one.cause for one in lasting if one.refusal), "")
+
     def why_member_has_not_recovered(self, name: str) -> str:
         """Return why a restarted member has not recovered, or an empty string if it is running and has caught up."""
         table = self._table
@@ -209,7 +215,7 @@ class StopRules:
                 system = report.system
                 fact = f"{name} runs {system.name}, but this topology's driver does not check its quorum and replicas"
                 if system.to_stop:
-                    yield StopRisk.of(name, f"{fact}. {system.to_stop}", loses=(f"unchecked:{name}",))
+                    yield StopRisk.of(name, f"{fact}. {system.to_stop}", is_lasting=True, loses=(f"unchecked:{name}",))
                 else:
                     yield StopRisk.of(name, fact)
 

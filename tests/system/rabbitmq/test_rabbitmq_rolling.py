@@ -107,6 +107,8 @@ def check_old_release_needs_the_dropped_messages_accepted(nodes: list[Rabbit], m
     printed = Brokers(nodes, memory).maintain(first, True, wait=0)["reasons"][0]["detail"].partition(" -e ")[2]
     policy = json.loads(*shlex.split(printed))["topology_policy"]
     assert policy == {"accept_loss": ["incoming://local"]}
+    early = Brokers(nodes, memory).maintain(second, True, wait=0, later=[third.name, first.name])
+    assert (early["changed"], early["msg"].endswith(f"rolling_skip={first.name}")) == (False, True), early
     assert refusals(heal([second, third], memory, check=True, policy={**LIVE, **policy})) == {first.name: "last_copy"}
 
 

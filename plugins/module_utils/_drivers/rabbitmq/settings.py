@@ -6,7 +6,7 @@
 Each node has its own configuration, so a step is judged by the settings of the members that keep running.
 """
 
-from collections.abc import Iterable, Iterator, Set
+from collections.abc import Collection, Iterator, Set
 
 from ..._model.findings import Refusal
 from ..._model.member_table import quorum_size
@@ -50,13 +50,13 @@ def find_stop_risks(name: str, running: Views) -> Iterator[StopRisk]:
             f"peer discovery on {abbreviate_names(one.observer for one in forgetting)} forgets {name} and deletes its "
             f"classic queues if a lookup omits the stopped node. Set {_CLEANUP} = true, which needs a restart"
         )
-        yield StopRisk.of(name, detail, loses=(f"cleanup:{name}",))
+        yield StopRisk.of(name, detail, is_lasting=True, loses=(f"cleanup:{name}",))
     if not view.settings.can_drain:
         detail = f"{name} cannot be drained. Run on it: `rabbitmqctl enable_feature_flag maintenance_mode_status`"
-        yield StopRisk.of(name, detail, Reason.DRAIN)
+        yield StopRisk.of(name, detail, Reason.DRAIN, is_lasting=True)
 
 
-def find_dropped_messages(name: str, running: Views, classic: Iterable[ReplicaGroup]) -> Iterator[StopRisk]:
+def find_dropped_messages(name: str, running: Views, classic: Collection[ReplicaGroup]) -> Iterator[StopRisk]:
     """Yield a risk if other members would drop the messages for the durable classic queues that stop with a member."""
     queues = sorted(group.name for group in classic if group.current == {name})
     if queues and any(view.release_series in _DROPPING_SERIES for other, view in running.items() if other != name):
@@ -64,7 +64,11 @@ def find_dropped_messages(name: str, running: Views, classic: Iterable[ReplicaGr
             f"while {name} is stopped, brokers before RabbitMQ 3.12 confirm and drop the messages for "
             f"{abbreviate_names(queues)}. Mirror these queues, or replace them with quorum queues"
         )
-        yield StopRisk.of(name, detail, loses=tuple(f"incoming:{queue.partition(':')[2]}" for queue in queues))
+        is_unmirrored = any(group.replicas == {name} for group in classic if group.name in queues)
+        is_lasting = is_unmirrored and running.keys() >= running[name].members  # a stopped member may have a mirror
+        yield StopRisk.of(
+            name, detail, is_lasting=is_lasting, loses=tuple(f"incoming:{queue.partition(':')[2]}" for queue in queues)
+        )
 
 
 def why_member_must_stay(name: str, running: Views) -> Refusal | None:

@@ -251,3 +251,22 @@ def test_neighbour_of_a_member_that_is_down_is_left_out_if_the_batch_could_not_s
     scene = mesh_scene(tmp_path, Cluster(NAMES[1:]), min_nodes=3)
     scene.share_machine(A, B)
     assert (findings(scene.begin(A, batch=[A, C])), scene.recorded) == (["stop_risk"], [A])
+
+
+@pytest.mark.parametrize(
+    ("risk", "policy", "options", "is_refused"),
+    [
+        pytest.param({"is_lasting": True}, {}, {}, True, id="lasting"),
+        pytest.param({}, {}, {}, False, id="it may clear"),
+        pytest.param({"is_lasting": True}, {"accept_loss": ["queue:*"]}, {}, False, id="accepted"),
+        pytest.param({"is_lasting": True}, {}, {"later": [C]}, False, id="skipped"),
+        pytest.param({"is_lasting": True}, {}, {"force": True}, False, id="forced"),
+        pytest.param({"is_lasting": True}, {}, {"check_mode": True}, False, id="check mode goes on to that member"),
+    ],
+)
+def test_refusal_that_cannot_clear_stops_rolling_before_its_first_member(tmp_path, risk, policy, options, is_refused):
+    scene = TimedScene(tmp_path, **policy)
+    scene.driver.readiness = {"risks": (StopRisk.of(B, "a queue is lost", loses=("queue:a",), **risk),)}
+    message = scene.begin(A, **{"later": [C, B], **options}).get("msg", "")
+    assert (f"{B} may not stop: a queue is lost" in message, message.endswith(f"skip={B}")) == (is_refused,) * 2
+    assert not (is_refused and scene.recorded)
