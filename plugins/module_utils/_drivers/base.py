@@ -86,6 +86,8 @@ class Driver:
     )
     last_listed: Mapping[str, Node] = frozendict()
     """The unlisted members, with the addresses that the source last gave for them."""
+    known_members: frozenset[str] = frozenset()
+    """The nodes of a mesh that earlier runs have seen as members. A run sets them before reading the cluster."""
     needs_last_addresses = False
     """Whether the member table has no addresses, so that runs store them for ``last_listed``, as for any mesh."""
     listed_as: Mapping[str, str] = frozendict()

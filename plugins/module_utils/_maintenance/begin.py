@@ -178,7 +178,7 @@ class Beginning:
                     called=request.node,
                     holder=request.holder,
                     voter=poll.should_vote(name),
-                    was_unready=poll.was_unready(name),
+                    ready_before=poll.count_ready_before(name),
                     rolling=request.rolling,
                     run_id=poll.records[name].run_id if name in poll.records else None,
                     is_restart_due=is_restart_due(poll.records.get(name), request, name in members.target_names),

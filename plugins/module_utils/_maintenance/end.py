@@ -94,7 +94,7 @@ async def _return_restarted_members(
     for name in members.names:
         cause = "" if missing.get(name) else await _return_to_service(session, reconnector, name, poll)
         causes[name] = cause or (describe_missing_restart(missing[name]) if name in missing else "")
-        if poll.is_unready(name) and not (causes[name] or poll.was_unready(name) or session.request.check_mode):
+        if poll.lacks_readiness(name) and not (causes[name] or session.request.check_mode):
             causes[name] = "the member has joined, but the source does not call it ready"
     return causes
 

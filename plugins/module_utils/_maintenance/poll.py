@@ -11,7 +11,7 @@ from typing import NamedTuple
 from .._drivers.base import Driver
 from .._io.debug_log import log_discovery
 from .._model.errors import RoundAborted
-from .._model.nodes import FAILED, NOT_READY, Discovery, pod_of_node
+from .._model.nodes import FAILED, NOT_READY, READY, Discovery, pod_of_node
 from .._model.observation import Observation, without_other_applications
 from .._model.policy import Policy
 from .._model.readiness import ReplicationState
@@ -51,12 +51,17 @@ class ClusterPoll(NamedTuple):
             return False
         return bool(record and record.voter) or any(entry.name == name for entry in table.voters)
 
-    def is_unready(self, name: str) -> bool:
-        return any(node.name == name and node.state == NOT_READY for node in self.discovery.nodes)
+    def count_ready_before(self, name: str) -> int:
+        """Return how many nodes the source called ready before this member's maintenance."""
+        return self.records[name].ready_before if name in self.records else self._count_ready()
 
-    def was_unready(self, name: str) -> bool:
-        """Return True if the source called the node not ready before its maintenance, as it may a standby."""
-        return self.records[name].was_unready if name in self.records else self.is_unready(name)
+    def lacks_readiness(self, name: str) -> bool:
+        """Return True if the member is not ready, unless the cluster is as ready as before, as with a standby."""
+        is_unready = any(node.name == name and node.state == NOT_READY for node in self.discovery.nodes)
+        return is_unready and self._count_ready() < self.count_ready_before(name)
+
+    def _count_ready(self) -> int:
+        return sum(node.state == READY for node in self.discovery.nodes)
 
     def describe_member(self, name: str) -> MaintenanceRecord:
         """Return a record with only the fields that identify a member."""

@@ -124,7 +124,7 @@ class Discovery:
     ``answers``: the raw answers of a source that may be cached, such as DNS.
     ``still_running``: nodes that the source omits but that a second query (the cross-check) finds running. That query
     is made only when a removal is being confirmed.
-    ``pending_pods``: the selected pods that are not listed because they have no address yet, as ``namespace/name``.
+    ``pending_pods``: the selected pods that are still to start and are not listed yet, as ``namespace/name``.
     ``samples``: whether the nodes were merged from several answers that each listed only some of them.
     ``is_generated``: whether no person writes the list, which may therefore change without an edit.
     ``notes``: messages for users that do not make the discovery partial.

@@ -101,6 +101,7 @@ class Observation:
         A driver reports them only while the other nodes lack a working link.
     ``is_synchronising``: whether the round has decided not to wait for links that have yet to synchronise.
     ``uptimes``: the seconds for which each node has run. A driver reads them only if a node may have to join.
+    ``known_members``: the nodes that earlier runs have seen in the cluster, if the driver needs them like ``uptimes``.
     ``skipped``: the unreachable nodes that were not waited for, because a loop retries them beside its rounds.
     ``other_applications``: the listed nodes that do not exist, because their addresses belong to other applications.
     """
@@ -114,6 +115,7 @@ class Observation:
     skipped: frozenset[str] = field(default=frozenset(), compare=False)
     is_synchronising: bool = False
     other_applications: frozenset[str] = frozenset()
+    known_members: frozenset[str] = field(default=frozenset(), compare=False)
 
     def member_aliases(self, member: str) -> tuple[str, ...]:
         """Return all names of a member. The policy's patterns may match any of them."""

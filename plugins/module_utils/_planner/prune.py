@@ -288,7 +288,7 @@ def _refuse_if_pod_exists(
     if not pending:
         return None
     detail = (
-        f"the pod {min(pending)} has no address yet, and may start with this member's data. Pruning waits until the "
+        f"the pod {min(pending)} is pending, and may start with this member's data. Pruning waits until the "
         "pod has started or is deleted. If its data is gone, name the member in converge_remove"
     )
     return _refuse_prune(name, Reason.STILL_RUNNING, detail)

@@ -17,6 +17,7 @@ async def read_cluster(
 ) -> Observation:
     """Ask these nodes for their members. The driver first gets what earlier runs have learnt about them."""
     driver.last_listed = state.processes.find_last_addresses(discovery)
+    driver.known_members = frozenset(state.store.state.known_nodes.processes)
     driver.listed_as = state.table.source_names_by_member_id
     driver.known_revision = None if policy.allow_new_cluster else state.store.state.data_revision
     return await driver.observe(nodes, policy.with_resolved_scope(discovery).is_member_in_scope)

@@ -28,6 +28,7 @@ from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
+from ...module_utils._state.storage.namesakes import export_inventories
 from .._inventory.source_options import TopologyError
 from .._inventory.vars_from import list_kept_topologies
 from .._runner.event_tail import follow_event_files
@@ -78,6 +79,7 @@ class ModuleAction(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         super().run(tmp, task_vars)
         export_awx_launch(task_vars or {})
+        export_inventories(task_vars or {})
         return self._run_task(Caller.of(self._task, task_vars or {}, self._templar, self.kind))
 
     def _run_task(self, caller: Caller) -> Result:

@@ -32,11 +32,12 @@ _COMMANDS = re.compile(
 )
 """The same as a command line."""
 _REBOOT = re.compile(
-    r"(?<![\w.-])(reboot|poweroff)(?![\w./-])|(?<![\w.-])shutdown\s+(-\w+\s+)*(-[rhP]|--reboot|now\b|\+\d)"
+    r"(?<![\w.-])((reboot|poweroff|halt|kexec|init\s+[06])(?![\w./(:-])"
+    r"|shutdown\s+(-[\w-]+\s+)*(-[rhP]|--reboot|now\b|\+\d))"
 )
 """A command that stops a whole machine, also as an argument of ``ssh`` or ``systemctl``."""
-_HARMLESS = re.compile(r"(-cli|\becho|\bgrep)\b[^;&|\n]*")
-"""The arguments of other commands, as in ``redis-cli shutdown now``."""
+_HARMLESS = re.compile(r"(?<!\S)#.*|(-cli|\b(echo|grep|logger))\b[^;&|\n]*+(?!\|\s*(at|(ba)?sh)\b)")
+"""Comments, and the arguments of other commands, as in ``redis-cli shutdown now``."""
 _QUOTED = re.compile(r"""\{\{.*?\}\}|"[^"]*"|'[^']*'|<<.*""", re.DOTALL)
 """The parts of a command line that may be for another machine, as in ``ssh HOST 'a; reboot'``."""
 _SHELLS = ("command", "shell", "raw")

@@ -19,7 +19,7 @@ from ...module_utils._state.storage.address import SCHEME
 from ...module_utils._state.storage.clock import iso_time, now
 from ...module_utils._state.storage.definitions import defines_topology, hash_written_source, read_topologies
 from ...module_utils._state.storage.files import StateFiles
-from ...module_utils._state.storage.namesakes import label_file
+from ...module_utils._state.storage.namesakes import label_file, label_inventories
 from ...module_utils._state.storage.sameness import ClusterDescription, Likeness, compare_clusters
 from ...module_utils._state.storage.schema import State
 from .._inventory.raw_text import is_cluster_file
@@ -45,7 +45,7 @@ class ScheduledTopologies:
     ) -> None:
         paths = [Path(os.path.abspath(one)) for one in inventories]
         files = [file for path in paths for file in _find_cluster_files(path)]
-        self._inventories = sorted(label_file(str(path)) for path in paths if str(path) not in files)
+        self._inventories = label_inventories(str(path) for path in paths if str(path) not in files)
         file_of = {str(key): path for path in files for key in read_topologies(path) or ()}
         self._written: dict[str, Mapping[str, Any]] = {
             str(key): options if isinstance(options, Mapping) else {}
@@ -57,6 +57,8 @@ class ScheduledTopologies:
             one: describe_scheduled_cluster(one, file_of.get(one), self._written.get(one, {}), tried.get(one, {}))
             for one in topologies
         }
+        for cluster in (one for one in clusters.values() if one["is_template"]):
+            cluster["inventories"] = self._inventories
         if not (place.startswith("host ") or self._inventories):
             # An installation in another Kubernetes cluster, with other values for the templates, has the same record.
             clusters = {

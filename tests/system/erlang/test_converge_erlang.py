@@ -25,6 +25,7 @@ from tests.harness.erlang.clusters import (
     heal_after_deleting,
     keep_reconnecting,
     lost_links,
+    run_once,
     topology,
 )
 from tests.harness.loopback import loopback_addresses
@@ -351,6 +352,24 @@ def test_wrapper_that_the_manual_advises_erases_no_member(members) -> None:
         old[0].connect(*old[1:])
         assert heal(nodes, connect=["chat", "add", []])["converged"]
         assert [node for node in nodes if node.eval("persistent_term:get(data, lost)") == "kept"] == old
+
+
+@pytest.mark.parametrize("trouble", ["unreachable", "restarted"])
+def test_wrapper_erases_no_member_that_the_state_knows(tmp_path, trouble) -> None:
+    with beams(2, connect_all=False) as (member, new):
+
+        def run(*listed):
+            return run_once(topology(listed, new.port, connect=["chat", "add", []]), memory=str(tmp_path))
+
+        run(member.name)
+        wait_until(lambda: int(new.eval("element(1, statistics(wall_clock))")) > 2000, 10, "an uptime")
+        member.restart()
+        for node in (member, new):
+            node.eval(" ".join(_ERASING_JOIN.split()))
+            node.eval("persistent_term:put(data, kept)")
+        elsewhere = {"name": member.name, "address": loopback_addresses(1)[0]}
+        result = run(elsewhere if trouble == "unreachable" else member.name, new.name)
+        assert (result["changed"], member.eval("persistent_term:get(data, lost)")) == (trouble == "restarted", "kept")
 
 
 def test_missing_custom_function_is_reported_with_name_and_arity() -> None:

@@ -76,7 +76,7 @@ def test_node_is_disconnected_once_more_after_a_restart_or_a_decision(nodes, tmp
         stray.wait_ready()
         join(nodes)
     policy, named = (
-        {"fence": cause == "fence"},
+        {"fence": cause == "fence", **(NO_GUESTS if cause == "restart" else {})},
         {"remove": [stray.name]} if cause == "name" else {},
     )
     result = run(staying, tmp_path, policy=policy, **named)

@@ -8,6 +8,8 @@ import pytest
 from tests.harness.etcd import etcds
 from tests.harness.etcd_runs import AT_ONCE, heal, refusals
 from tests.harness.kubernetes.double import kube_api
+from tests.harness.loopback import loopback_addresses
+from tests.harness.simulation.runs import Clock
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
@@ -54,3 +56,36 @@ def test_member_stays_while_its_pod_is_pending(lookup, ending):
             api.remove_pod(last.name)
         named = {"remove": [f"{api.namespace}/{last.name}"]} if ending == "named" else {}
         assert len(run(**named)["pruned"]) == 1
+
+
+@pytest.mark.parametrize("lookup", ["pods", "endpoint_slices"])
+def test_pod_that_gets_a_new_address_after_a_long_wait_has_the_whole_delay_to_start(lookup):
+    with kube_api() as api, etcds(3) as members:
+        last, clock, (address,) = members[2], Clock(), loopback_addresses(1)
+        config = {**api.auth, "namespace": api.namespace, "service_name": "kv", "lookup": lookup}
+        endpoints = [api.endpoint(one.address, one.name) for one in members]
+
+        def run(seconds):
+            clock.advance(seconds)
+            policy = {"confirmation_interval": 0.1}
+            return heal(members, strategy="kubernetes", config=config, policy=policy, clock=clock)
+
+        def reschedule(address):
+            api.remove_pod(last.name)
+            api.add_pod(last.name, address, labels=LABELS, phase="Pending", ready=False)
+
+        api.add_service("kv", selector=LABELS)
+        api.add_slice("kv-1", endpoints, service="kv")
+        for one in members:
+            api.add_pod(one.name, one.address, labels=LABELS)
+        assert run(0)["verdict"] == "whole"
+        last.kill()
+        reschedule(None)
+        api.set_slice("kv-1", endpoints[:2])
+        wait_until(lambda: run(0)["removable"], 60, "the command that removes the member")
+        assert not any(run(200)["pruned"] for _run in range(4))
+        reschedule(address)
+        assert not run(5)["pruned"], "the slice is late"
+        api.set_slice("kv-1", [*endpoints[:2], api.endpoint(address, last.name, ready=False)])
+        assert not any(run(seconds)["pruned"] for seconds in (5, 190, 190, 190))
+        assert run(200)["pruned"]

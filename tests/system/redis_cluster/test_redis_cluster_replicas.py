@@ -232,19 +232,21 @@ def test_no_failover_to_a_replica_before_its_append_only_file_exists() -> None:
         def kill_rewrite() -> None:
             children = Path(f"/proc/{replica.process.pid}/task/{replica.process.pid}/children")
             wait_until(children.read_text, 30, "the rewrite")
-            os.kill(int(children.read_text()), signal.SIGKILL)
+            child = children.read_text()
+            os.kill(int(child), signal.SIGKILL)
+            wait_until(lambda: children.read_text() != child, 30, "its end")
             wait_until(lambda: "rewrite_status:err" in str(replica.call("INFO", "persistence")), 30, "its failure")
 
         primary.configure(appendonly="yes")
         replica.configure(rdb_key_save_delay=500_000, appendonly="yes")
-        assert "when it has finished rewriting" in why_not()
         assert cluster.status()["verdict"] == "whole"
-        kill_rewrite()
+        for _attempt in range(3):  # Redis then pauses for a minute
+            wait_until(lambda: "when it has finished rewriting" in why_not(), 30, "an attempt")
+            kill_rewrite()
         with pytest.raises(RoundError, match="has failed to create its append-only file"):
             maintenance(cluster, primary, True, wait=0)
-        wait_until(lambda: replica.number("aof_rewrite_in_progress"), 30, "the next attempt")
         replica.configure(rdb_key_save_delay=0)
-        kill_rewrite()
+        replica.call("BGREWRITEAOF")
         wait_until(lambda: why_not() == "", 30, "the append-only file")
 
         replica.configure(rdb_key_save_delay=500_000)

@@ -169,3 +169,25 @@ def test_rolling_refuses_until_the_schedule_that_would_miss_it_is_paused(tmp_pat
         succeeded, output = as_user(schedule, "rolling", *rolling)
         assert succeeded, output
         assert sorted(schedule.host.read(log).split()) == sorted(one.name for one in nodes)
+
+
+def test_template_keeps_its_schedule_when_the_same_inventory_gets_all_new_nodes(tmp_path: Path) -> None:
+    production, staging = f"{HOME}/production.ini", f"{HOME}/staging.ini"
+    options = {"backend": "cron", "cron_user": "nobody", "inventories": [production, FILE], "trial": True}
+    with scheduler(tmp_path, **options) as schedule, beams(4) as nodes:
+
+        def write_inventory(path, own):
+            schedule.host.write(path, f"[all:vars]\nchat_nodes={[one.name for one in own]}\n")
+
+        def pause(inventory):
+            schedule.ansible.playbook("selfheal.cluster.pause", "-i", inventory, "-i", FILE, "-e", "for=2h").ok()
+            return is_schedule_paused(schedule)
+
+        schedule.host.run("install", "-d", "-o", "nobody", HOME)
+        write_inventory(production, nodes[:2])
+        write_file(schedule, nodes, config={"nodes": "{{ chat_nodes }}"})
+        schedule.apply().ok()
+        schedule.host.run(RUN)
+        write_inventory(production, nodes[2:3])
+        write_inventory(staging, nodes[3:])
+        assert (pause(staging), pause(production)) == (False, True)

@@ -7,7 +7,6 @@ import time
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -23,8 +22,8 @@ def pause(topology, memory):
     open_state(topology, memory).pause.set_or_clear_pause(Pause(time.time() + 3600, "upgrade"))
 
 
-@pytest.mark.parametrize("is_check", [True, False])
-def test_new_first_source_that_was_tried_alone(is_check, tmp_path):
+@pytest.mark.parametrize("is_status", [True, False])
+def test_new_first_source_that_was_tried_alone(is_status, tmp_path):
     with beams(2) as nodes:
         old, new = ({"strategy": "command", "config": {"argv": ["echo", one.name], "format": "lines"}} for one in nodes)
         options, memory = {"driver_config": {"cookie": COOKIE, "port": nodes[0].port}}, str(tmp_path)
@@ -32,7 +31,7 @@ def test_new_first_source_that_was_tried_alone(is_check, tmp_path):
             with_sources(*one, **options) for one in ([old], [new], [new, old], [old, new])
         )
         run_once(before, memory=memory)
-        converge(trial, is_check, 5, state=open_state(trial, memory, converges=not is_check))
+        run_once(trial, inspects=is_status, memory=memory)
         assert len(list(tmp_path.glob("chat-*"))) == 2
         pause(before, memory)
         for order in (after, restored):

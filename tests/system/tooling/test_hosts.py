@@ -50,7 +50,7 @@ def test_pruning_an_ipv6_node_keeps_the_other_nodes_connected() -> None:
         assert is_whole(nodes)
         clear_link_events(nodes)
         *staying, stray = nodes
-        result = net.converge(staying)
+        result = net.converge(staying, remove=[stray.name])
         assert ([pruned["node"] for pruned in result["pruned"]], result["converged"]) == ([stray.name], True), result
         assert lost_links(staying, but=[stray]) == {}
         assert is_whole(staying)
@@ -69,7 +69,7 @@ def test_short_names_work_with_epmd_on_a_custom_port() -> None:
         assert is_whole(nodes)
         clear_link_events(nodes)
         *staying, stray = nodes
-        result = heal(staying, **options)
+        result = heal(staying, remove=[stray.name], **options)
         assert ([pruned["node"] for pruned in result["pruned"]], result["converged"]) == ([stray.name], True), result
         assert lost_links(staying, but=[stray]) == {}
         assert not stray.peers()

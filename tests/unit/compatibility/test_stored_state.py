@@ -108,5 +108,5 @@ def test_state_of_release_2_is_read_and_written_back_whole():
     assert json.loads(encode_state(state, now)) == {
         **json.loads(written),
         "never_read": False,
-        "maintenance_unready": [],
+        "maintenance_ready": {},
     }

@@ -112,7 +112,14 @@ class ErlangMembers(BeamMembers):
             views = await self.pings.check_links(views)
             silent = frozenset(self.pings.silent)
         self.views, self.pruned, self.working_paths, self._last_attempts = views, set(), set(), {}
-        return replace(observation, views=views, silent_members=silent, uptimes=self._uptimes, skipped=self._skipped)
+        return replace(
+            observation,
+            views=views,
+            silent_members=silent,
+            uptimes=self._uptimes,
+            known_members=self.known_members,
+            skipped=self._skipped,
+        )
 
     def is_booting(self, name: str) -> bool:
         return self._get_booting(name) is not None

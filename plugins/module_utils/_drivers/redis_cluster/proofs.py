@@ -42,7 +42,7 @@ def refuse_doubts(doubts: Iterable[Doubt], accept_loss: Sequence[str]) -> Refusa
 
 def doubt_failover(heir: Server, primary: Server) -> Iterator[Doubt]:
     yield from _doubt_users(heir, primary)
-    if _needs_unfinished_log(heir, primary) and heir.report.info.get("aof_last_bgrewrite_status") == "err":
+    if _needs_unfinished_log(heir, primary) and _has_failed_first_rewrite(heir):
         cause = f"{heir.name} has failed to create its append-only file, so a crash after a failover could lose writes"
         yield Doubt("persistence", heir, f"{cause}. Check its log and its disk. It retries by itself")
     elif _may_save_less(heir, primary):
@@ -98,9 +98,14 @@ def doubt_libraries(node: Server, primary: Server) -> Iterator[Doubt]:
 
 def why_failover_must_wait(heir: Server, primary: Server) -> str:
     """Return why a failover is safe only in a moment, unless the rewrite has failed, which is a doubt."""
-    if _needs_unfinished_log(heir, primary) and heir.report.info.get("aof_last_bgrewrite_status") != "err":
+    if _needs_unfinished_log(heir, primary) and not _has_failed_first_rewrite(heir):
         return f"{heir.name} takes over from {primary.name} when it has finished rewriting its append-only file"
     return ""
+
+
+def _has_failed_first_rewrite(server: Server) -> bool:
+    """Return True while Redis pauses between its attempts. A running attempt may be one of a later rewrite."""
+    return server.report.info.get("aof_last_bgrewrite_status") == "err" and not server.number("aof_rewrite_in_progress")
 
 
 def _needs_unfinished_log(heir: Server, primary: Server) -> bool:

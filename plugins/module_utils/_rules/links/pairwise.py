@@ -12,6 +12,7 @@ from itertools import repeat
 
 from ..._model.findings import Code
 from ..._model.graph import find_connected_groups
+from ..._model.names import abbreviate_names
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
@@ -19,6 +20,10 @@ from ..._model.reasons import Reason
 from ..base import Rules, refuse_connect
 
 NO_MEMBER_REACHABLE = "no reachable member is available to connect the node. This clears when a member responds"
+_MAY_BE_MEMBER = (
+    "the node does not respond, so it may be a member whose data a custom connect would erase. This clears when it "
+    "responds"
+)
 
 _NODE_FIELD_INDEX = Action._fields.index("node")
 
@@ -30,21 +35,18 @@ class ConnectEveryPairRules(Rules):
         if not observation.silent_members:  # links cannot synchronise until such a member returns or is dropped
             yield from self._refuse_connects_while_syncing(wanted, observation)
         answering = sorted(wanted & frozenset(observation.views))
-        callers = self._select_callers(answering, observation)
-        yield from self._connect_answering(answering, callers, observation)
+        yield from self._connect_answering(answering, observation)
         for node in sorted(wanted - frozenset(observation.views)):
             if not answering:
                 yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
-            observers = [name for name in callers if node not in observation.views[name].connected_peers]
-            yield from plan_connects_for_unreachable_node(node, observers, observation)
+            observers = [name for name in answering if node not in observation.views[name].connected_peers]
+            yield from self._connect_unreachable(node, observers, observation)
 
-    def _select_callers(self, answering: Sequence[str], observation: Observation) -> Sequence[str]:
-        return answering
-
-    def _connect_answering(
-        self, answering: Sequence[str], callers: Sequence[str], observation: Observation
-    ) -> Iterator[Action]:
+    def _connect_answering(self, answering: Sequence[str], observation: Observation) -> Iterator[Action]:
         return connect_pairs(answering, observation.views)
+
+    def _connect_unreachable(self, node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
+        return plan_connects_for_unreachable_node(node, observers, observation)
 
     def _predict_automatic_links(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the members' links unchanged, because in a pairwise mesh members never add links by themselves."""
@@ -57,28 +59,43 @@ class ConnectFromMembersRules(ConnectEveryPairRules):
     Two new nodes are linked in a later round, when one of them is a member.
     """
 
-    def _select_callers(self, answering: Sequence[str], observation: Observation) -> Sequence[str]:
-        """Return the nodes of the largest island, oldest first. Of equal islands, the oldest one is the cluster."""
-        views, uptimes, wanted = observation.views, observation.uptimes, frozenset(answering)
+    def _connect_unreachable(self, node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
+        if observers:
+            yield refuse_connect(node, Reason.NO_ANSWER, _MAY_BE_MEMBER)
 
-        def rank(name: str) -> tuple[float, int, str]:
-            return -uptimes.get(name, 0.0), -len(views[name].connected_peers), name
-
-        # A member that is unlisted or does not respond still shows which island is the cluster.
-        islands = [one for one in find_connected_groups(views, observation.members) if not wanted.isdisjoint(one)]
-        main = min(islands, key=lambda one: (-len(one), min(map(rank, wanted.intersection(one)))), default=())
-        return sorted(wanted.intersection(main), key=rank)
-
-    def _connect_answering(
-        self, answering: Sequence[str], callers: Sequence[str], observation: Observation
-    ) -> Iterator[Action]:
-        views, later = observation.views, set(answering)
-        for name in callers:
+    def _connect_answering(self, answering: Sequence[str], observation: Observation) -> Iterator[Action]:
+        views, later, known = observation.views, set(answering), observation.known_members
+        island = _select_main_island(frozenset(answering), observation)
+        unread = known.intersection(observation.unreachable) - observation.members
+        if len(unread) > len(known.intersection(island)):
+            detail = (
+                f"{abbreviate_names(unread)} may be the cluster, and a custom connect waits until a member responds"
+            )
+            yield from (refuse_connect(name, Reason.NO_ANSWER, detail) for name in sorted(later.difference(island)))
+            return
+        for name in sorted(later.intersection(island), key=partial(_rank_as_member, observation)):
             later.remove(name)
             yield from _build_connect_actions(sorted(later - views[name].connected_peers), name, views[name])
             for one in sorted(later & views[name].connected_peers):
                 if name not in views[one].connected_peers:  # it may have lost its data, and must not make the call
                     yield Action(CONNECT, one, Reason.MISSING, name, detail=f"it does not list {name}")
+
+
+def _select_main_island(listed: frozenset[str], observation: Observation) -> Sequence[str]:
+    """Return the island with the most members of earlier runs, then with the most listed nodes, then the oldest."""
+
+    def rank(island: Sequence[str]) -> tuple[int, int, tuple[bool, float, int, str]]:
+        own = listed.intersection(island)
+        oldest = min(_rank_as_member(observation, name) for name in own)
+        return -len(observation.known_members.intersection(island)), -len(own), oldest
+
+    islands = find_connected_groups(observation.views, observation.members)
+    return min((one for one in islands if not listed.isdisjoint(one)), key=rank, default=())
+
+
+def _rank_as_member(observation: Observation, name: str) -> tuple[bool, float, int, str]:
+    links = len(observation.views[name].connected_peers)
+    return name not in observation.known_members, -observation.uptimes.get(name, 0.0), -links, name
 
 
 def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Action]:

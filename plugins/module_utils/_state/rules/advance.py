@@ -23,6 +23,7 @@ _AFTER_DISCOVERY: Sequence[Rule[SourceReading]] = (
     nodes.record_unlisted,  # before the poll replaces the claims, which show what was listed
     lists.record_pod,
     runs.record_run,
+    nodes.restart_timers_of_returned_pods,
     timers.record_poll,  # before the list is stored, so that both rules compare it with the same lists
     lists.record_list,
 )

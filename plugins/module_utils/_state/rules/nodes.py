@@ -52,7 +52,8 @@ def find_once_listed(state: State, discovery: Discovery, observation: Observatio
         if not stored:
             return node.was_listed
         is_same = stored.incarnation in ("", observation.incarnations.get(name, stored.incarnation))
-        return is_same or not discovery.may_generate(name)
+        # An eviction alone may be that of a guest which a person has named.
+        return is_same or bool((node.process or node.was_listed) and not discovery.may_generate(name))
 
     return frozenset(name for name, node in state.known_nodes.records.items() if is_listed_process(name, node))
 
@@ -97,6 +98,14 @@ def record_places(state: State, reading: ClusterReading) -> State:
     ran_on = {key: moved[one.ran_on] for key, one in known.records.items() if one.ran_on in moved} | taken_over
     ran_on.update((one.id, places[one.name]) for one in table.entries if one.state == RUNS and one.name in places)
     return with_records(state, {key: known.get(key)._replace(ran_on=place) for key, place in ran_on.items()})
+
+
+def restart_timers_of_returned_pods(state: State, reading: SourceReading) -> State:
+    """Give a table's member the whole delay again when the source lists its pod under a new name."""
+    known, last = state.known_nodes, state.polls.nodes_in_last_poll
+    new = [node for node in reading.discovery.nodes if node.name not in last]
+    former_names = {known.get(key).listed_as for key in find_successors(state, new)}
+    return without_absences(state, former_names - reading.discovery.names)  # the poll needs a return as evidence
 
 
 def find_successors(state: State, nodes: Sequence[Node]) -> dict[str, str]:

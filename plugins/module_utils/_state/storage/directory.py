@@ -109,10 +109,14 @@ def check_directory(folder: str) -> None:
 
 
 def check_free_space(folder: str) -> None:
-    """Raise ``StateError`` if the directory's file system is full. Some file systems report no size."""
+    """Raise ``StateError`` if the directory's file system is full. Some file systems report no size.
+
+    Root may also use the reserved blocks.
+    """
     with suppress(OSError):
         disk = os.statvfs(_find_existing_parent(folder))
-        if (disk.f_blocks and not disk.f_bavail) or (disk.f_files and not disk.f_favail):
+        blocks, files = (disk.f_bavail, disk.f_favail) if os.geteuid() else (disk.f_bfree, disk.f_ffree)
+        if (disk.f_blocks and not blocks) or (disk.f_files and not files):
             raise StateError(f"the disk of the state directory {os.path.dirname(folder)} is full. Free some space")
 
 

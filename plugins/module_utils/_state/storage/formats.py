@@ -88,7 +88,7 @@ def _encode_maintenance(records: Mapping[str, MaintenanceRecord], _document: Doc
     return {
         "maintenance": {name: one[:4] for name, one in records.items()},
         "maintenance_voters": [name for name, one in records.items() if one.voter],
-        "maintenance_unready": [name for name, one in records.items() if one.was_unready],
+        "maintenance_ready": {name: one.ready_before for name, one in records.items() if one.ready_before},
         "maintenance_source": {name: [one.pod, one.listed] for name, one in records.items()},
         "maintenance_rolling": {name: one.rolling for name, one in records.items() if one.rolling},
         "maintenance_process": {name: [one.run_id, one.is_restart_due] for name, one in records.items()},
@@ -97,7 +97,19 @@ def _encode_maintenance(records: Mapping[str, MaintenanceRecord], _document: Doc
 
 def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[str, MaintenanceRecord]:
     codec = record(
-        MaintenanceRecord, NUMBER, TEXT, TEXT, TEXT, TEXT, TEXT, optional(TEXTS), FLAG, TEXT, optional(TEXT), FLAG, FLAG
+        MaintenanceRecord,
+        NUMBER,
+        TEXT,
+        TEXT,
+        TEXT,
+        TEXT,
+        TEXT,
+        optional(TEXTS),
+        FLAG,
+        TEXT,
+        optional(TEXT),
+        FLAG,
+        COUNT,
     )
     sources, voters = stored.get("maintenance_source", {}), stored.get("maintenance_voters", ())
     rolling, processes = stored.get("maintenance_rolling", {}), stored.get("maintenance_process", {})
@@ -110,7 +122,7 @@ def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[s
                 name in voters,
                 rolling.get(name, ""),
                 *processes.get(name, (None, False)),
-                name in stored.get("maintenance_unready", ()),
+                stored.get("maintenance_ready", {}).get(name, 0),
             ],
             document,
         )

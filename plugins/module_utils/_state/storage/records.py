@@ -44,7 +44,7 @@ class MaintenanceRecord(NamedTuple):
     ``run_id``: the member's process before the user's tasks. It is empty if the member showed none, and None if there
     is no restart to wait for.
     ``is_restart_due``: whether earlier tasks may have scheduled a restart of that process.
-    ``was_unready``: whether the source already called the node not ready when the maintenance began.
+    ``ready_before``: the number of nodes that the source called ready when the maintenance began.
     """
 
     until: float
@@ -58,7 +58,7 @@ class MaintenanceRecord(NamedTuple):
     rolling: str = ""
     run_id: str | None = None
     is_restart_due: bool = False
-    was_unready: bool = False
+    ready_before: int = 0
 
 
 class PendingChange(NamedTuple):

@@ -6,7 +6,7 @@
 Pauses, claims and the choice of a schedule's state all use :func:`compare_clusters`.
 """
 
-from collections.abc import Mapping, Set
+from collections.abc import Mapping, Sequence, Set
 from enum import IntEnum, auto
 from typing import NamedTuple
 
@@ -36,6 +36,7 @@ class ClusterDescription(NamedTuple):
     ``nodes``: the listed nodes. ``unlisted``: the names among them that the source has stopped listing.
     ``id``: the cluster ID. It is None if unknown, and empty if the cluster was seen to have none.
     ``definition``, ``sources``, ``label``, ``file``: see ``PausedCluster``.
+    ``inventories``: the labels of the inventories beside the cluster file.
     ``is_live``: whether equal sources list the same cluster, because no file of the project holds the nodes.
     ``has_current_addresses``: whether the cluster cannot have replaced all its addresses since they were read.
     """
@@ -52,6 +53,7 @@ class ClusterDescription(NamedTuple):
     file: str = ""
     is_live: bool = False
     has_current_addresses: bool = False
+    inventories: Sequence[str] = ()
 
     @classmethod
     def of_state(cls, state: State) -> ClusterDescription:
@@ -76,7 +78,8 @@ class ClusterDescription(NamedTuple):
         known = cls(topology, stored.nodes, driver=stored.driver, definition=stored.definition, sources=stored.sources)
         if own.label not in record.files:
             return known._replace(label=next(iter(record.files), ""))
-        if stored.is_template:  # the file lists another cluster with each inventory
+        # A template lists another cluster with each inventory.
+        if stored.is_template and not (stored.inventories and stored.inventories == own.inventories):
             return known
         is_unedited = stored.definition and stored.definition == own.definition
         return known._replace(label=own.label, sources=own.sources if is_unedited else stored.sources)

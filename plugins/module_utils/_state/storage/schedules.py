@@ -30,6 +30,7 @@ class ScheduledCluster(NamedTuple):
     ``nodes``: the addresses of the listed nodes, if the list changes only with an edit.
     ``definition``, ``sources``: see ``PausedCluster``. The digest of the sources leaves out the kubeconfig.
     ``is_template``: whether the cluster file alone does not determine the sources.
+    ``inventories``: for such a file, the labels of the other inventories.
     ``written``: the digest of a ``Definition``, which shows an edit of a template too.
     ``state``: the location of the state, if the topology sets ``memory``. ``paused_until``: a Unix time.
     """
@@ -42,6 +43,7 @@ class ScheduledCluster(NamedTuple):
     written: str = ""
     state: str = ""
     paused_until: float = 0.0
+    inventories: Sequence[str] = ()
 
 
 class ScheduleRecord(NamedTuple):

@@ -153,10 +153,11 @@ def is_ready(status: Mapping[str, Any]) -> bool:
     return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
-def awaits_address(pod: Any) -> bool:
+def is_pending(pod: Any) -> bool:
     """Return True for a pod that is still to start, such as one that waits for a machine or for its volume."""
     status = pod.get("status") or {}
-    return not (status.get("podIP") or status.get("phase") in GONE_PHASES or pod["metadata"].get("deletionTimestamp"))
+    has_started = status.get("podIP") and status.get("phase") != "Pending"
+    return not (has_started or status.get("phase") in GONE_PHASES or pod["metadata"].get("deletionTimestamp"))
 
 
 def describe_object(item: Any) -> str:
@@ -178,7 +179,7 @@ def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> N
     metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
     ip = status.get("podIP")
     if status.get("phase") in GONE_PHASES or (not ip and naming.needs_pod_ip(spec.get("hostname"))):
-        page_content.pending += [describe_object(pod)] if awaits_address(pod) else ()
+        page_content.pending += [describe_object(pod)] if is_pending(pod) else ()
         return
     labels = metadata.get("labels") or {}
     terminating = bool(metadata.get("deletionTimestamp"))

@@ -15,14 +15,14 @@ from ..._kubernetes.auth import ApiConnection
 from ..._kubernetes.list_requests import ApiError, ListRequest, list_all_pages
 from ..._model.addresses import canonical_ip
 from ..._model.errors import ClusterError, DiscoveryError
-from ..._model.nodes import Discovery
+from ..._model.nodes import Discovery, pod_of_node
 from .parse import (
     GONE_PHASES,
     MALFORMED_OBJECT_ERRORS,
     NamingError,
     NodeNamingRules,
-    awaits_address,
     describe_object,
+    is_pending,
     is_ready,
 )
 
@@ -133,6 +133,7 @@ def unlisted_live_pods(
             if error.status != _FORBIDDEN:
                 raise
             forbidden.append(namespace)
+    pending.difference_update(map(pod_of_node, listed.nodes))
     return listed.derive(still_running=frozenset(names) - listed.names, pending_pods=frozenset(pending)), forbidden
 
 
@@ -144,12 +145,12 @@ def _live_pod_node_names(
     Pods that were already discovered are included, because a dual-stack pod may be discovered under one address but be
     a cluster member under the other.
 
-    :param pending: gets the pods that have no address yet.
+    :param pending: gets the pods that are still to start.
     :raises DiscoveryError: a pod is malformed.
     """
     for pod in pods:
         try:
-            pending.update([describe_object(pod)] if awaits_address(pod) else ())
+            pending.update([describe_object(pod)] if is_pending(pod) else ())
             metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
             addresses = _pod_addresses(status)
             waits = not (addresses or naming.needs_pod_ip(spec.get("hostname")) or status.get("phase") in GONE_PHASES)

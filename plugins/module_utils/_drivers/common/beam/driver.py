@@ -49,5 +49,5 @@ class BeamDriver(Driver):
     async def _observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
     ) -> Observation:
-        self._members.last_listed = self.last_listed
+        self._members.last_listed, self._members.known_members = self.last_listed, self.known_members
         return await self._members.observe(desired, in_scope, retry_unreachable)

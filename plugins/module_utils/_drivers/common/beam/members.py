@@ -46,6 +46,7 @@ class BeamMembers:
         self.timeout: float = config["timeout"]
         self.uses_tls = opener.uses_tls
         self.last_listed: Mapping[str, Node] = {}
+        self.known_members: frozenset[str] = frozenset()
         self._parallel: int = config["parallel"]
         self._opener = opener
         self._query_for = query_for

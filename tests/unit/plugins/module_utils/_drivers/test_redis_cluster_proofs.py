@@ -88,7 +88,7 @@ def server(number, **fields):
         pytest.param({1: SAVES}, 1, "persistence:4", id="the heir saves nothing"),
         pytest.param({1: SAVES}, 4, "", id="that replica may stop"),
         pytest.param({1: SAVES, 4: rewrite("err", "scheduled")}, 1, "persistence:4", id="its first rewrite failed"),
-        pytest.param({1: SAVES, 4: rewrite("err", "in_progress")}, 1, "persistence:4", id="it tries again"),
+        pytest.param({1: SAVES, 4: rewrite("err", "in_progress")}, 1, None, id="another attempt is awaited"),
         pytest.param({1: SAVES, 4: rewrite("err")}, 1, "", id="a later rewrite failed, and the file is whole"),
         pytest.param({1: SAVES, 4: rewrite("ok", "in_progress")}, 1, None, id="a rewrite is awaited"),
         pytest.param({1: saves(""), 4: rewrite("err", "scheduled")}, 1, "", id="the primary has no file either"),

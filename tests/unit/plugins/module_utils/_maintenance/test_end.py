@@ -296,3 +296,10 @@ def test_readiness_is_not_awaited_for_a_standby_or_for_another_member(scene):
     for name in (A, B):
         scene.begin(name)
         assert ("msg" in scene.end(name), scene.recorded) == (False, [])
+
+
+def test_active_member_may_return_as_a_standby(scene):
+    scene.states = dict.fromkeys(set(NAMES) - {A}, "not_ready")
+    scene.begin(A)
+    scene.states = dict.fromkeys(set(NAMES) - {B}, "not_ready")
+    assert ("msg" in scene.end(A), scene.recorded) == (False, [])

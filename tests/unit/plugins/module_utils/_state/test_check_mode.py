@@ -6,6 +6,7 @@
 import os
 from unittest.mock import Mock
 
+import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Harm, StepKey
 
 from tests.harness.simulation.cluster import Cluster
@@ -46,12 +47,14 @@ def test_check_of_a_mistaken_list_claims_nothing(tmp_path):
     assert pruned(runs.converge(THREE)) == [name(4)]
 
 
-def test_check_warns_of_a_state_that_a_real_run_could_not_write(tmp_path, monkeypatch):
+@pytest.mark.parametrize(("user", "reserved", "is_full"), [(0, 0, True), (0, 1, False), (1000, 1, True)])
+def test_check_warns_of_a_disk_on_which_a_real_run_could_not_write(tmp_path, monkeypatch, user, reserved, is_full):
     runs = Runs(tmp_path, Cluster(FOUR))
     runs.converge(FOUR)
-    monkeypatch.setattr(os, "statvfs", lambda _path: Mock(f_blocks=9, f_bavail=0))
+    monkeypatch.setattr(os, "statvfs", lambda _path: Mock(f_blocks=9, f_bavail=0, f_bfree=reserved))
+    monkeypatch.setattr(os, "geteuid", lambda: user)
     runs.converge(THREE, check=True)
-    assert "is full" in runs.warnings[0]
+    assert ("is full" in str(runs.warnings)) == is_full
 
 
 def test_check_ends_holds_and_a_pending_change_only_for_itself(tmp_path):

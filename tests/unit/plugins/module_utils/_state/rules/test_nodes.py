@@ -59,7 +59,7 @@ def test_stored_process_shows_whether_the_node_is_the_one_that_was_listed(field,
     state = State(known_nodes=KnownNodes({name(4): KnownNode(was_listed=was_listed, **{field: fact})}))
     observation = replace(mesh((1, 2, 3, 4)), incarnations={name(4): now} if now else {})
     assert (name(4) in find_once_listed(state, replace(WRITTEN, is_generated=True), observation)) is is_known
-    assert name(4) in find_once_listed(state, WRITTEN, observation)
+    assert (name(4) in find_once_listed(state, WRITTEN, observation)) is (is_known or was_listed or field == "process")
 
 
 @pytest.mark.parametrize(

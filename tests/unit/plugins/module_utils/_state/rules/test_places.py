@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.kn
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 
 from ..._planner.plans import lettered
-from .readings import observe
+from .readings import discover, observe
 
 
 def table(running, dead=None, **fields):
@@ -72,3 +72,24 @@ def test_node_that_takes_over_in_a_maintenance_succeeds_all_earlier_members():
 def test_pod_is_stored_for_each_node_of_a_mesh_that_responds():
     listed = Discovery.complete([pod("chat-0", "a"), Node("b"), pod("chat-2", "c")])
     assert find_pods(observe(State(), listed, lettered("ab"), stage=Stage.MAINTENANCE)) == {"a": "shop/chat-0"}
+
+
+@pytest.mark.parametrize(
+    ("new", "is_restarted"), [(pod("kv-0", "c"), True), (pod("kv-9", "c"), False), (Node("c"), False)]
+)
+def test_delay_starts_again_once_when_the_pod_of_a_member_gets_a_new_address(new, is_restarted):
+    def run(state, at, nodes, running):
+        listed, dead = Discovery.complete([Node("b"), *nodes]), {"1": "a"} if "1" not in running else {}
+        return observe(discover(state, listed, at), listed, table({"2": "b", **running}, dead), at, polled_at=at)
+
+    state = run(run(State(), 0, [pod("kv-0", "a")], {"1": "a"}), 10, [], {})
+    state = run(run(state, 20, [new], {}), 30, [new], {})
+    assert state.polls.missing["a"].since == (20 if is_restarted else 10)
+
+
+def test_member_that_returns_under_its_name_still_shows_that_the_source_may_sample():
+    state, seen = State(), table({"1": "a", "2": "b"})
+    for at, names in enumerate(("ab", "b", "ab")):
+        listed = Discovery.complete([pod(f"kv-{name}", name) for name in names])
+        state = observe(discover(state, listed, at, may_sample=True), listed, seen, at, polled_at=at)
+    assert [one.name for one in state.polls.returns] == ["a"]

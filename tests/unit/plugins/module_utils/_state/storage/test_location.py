@@ -191,6 +191,7 @@ def test_trial_on_a_host_checks_the_state_that_a_topology_names(tmp_path, monkey
     [((9, 0), (9, 1), True), ((9, 1), (9, 0), True), ((9, 1), (9, 1), False), ((0, 0), (0, 0), False)],
 )
 def test_trial_on_a_host_reports_a_full_disk(tmp_path, monkeypatch, blocks, inodes, is_full):
+    monkeypatch.setattr(os, "geteuid", lambda: 1000)  # root may use the reserved blocks
     topology = Runs(tmp_path / "other", Cluster(FOUR)).topology
     monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "make_current:")
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)

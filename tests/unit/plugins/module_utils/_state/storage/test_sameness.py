@@ -158,6 +158,15 @@ def test_file_of_a_schedule_counts_unless_it_is_a_template(files, stored, expect
     assert (described.label, described.sources) == expected
 
 
+@pytest.mark.parametrize(
+    ("recorded", "own", "is_same_file"),
+    [(["a"], ["a"], True), (["a"], ["b"], False), (["b"], ["a"], False), ([], [], False)],
+)
+def test_template_counts_as_the_same_file_beside_the_same_inventories(recorded, own, is_same_file):
+    record = ScheduleRecord("one", "AWX", ["chat"], ["label"], {"chat": {"is_template": True, "inventories": recorded}})
+    assert bool(ClusterDescription.of_schedule(record, "chat", CHAT._replace(inventories=own)).label) == is_same_file
+
+
 def test_unknown_definitions_do_not_show_that_the_sources_are_equal():
     record, own = ScheduleRecord("one", "AWX", ["chat"], ["label"]), CHAT._replace(definition="")
     assert not ClusterDescription.of_schedule(record, "chat", own).sources
