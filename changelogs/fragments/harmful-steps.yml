@@ -9,6 +9,9 @@ breaking_changes:
   - >-
     rolling playbook - refuses to start if a task may reboot a machine whose members can never all stop. It only warned. Restart only
     the service, or skip these members.
+  - >-
+    schedule role - refuses to replace a host's schedule with one that heals none of its clusters. A copy of ``schedule.yml`` for
+    staging silently replaced the schedule of production. Set another ``schedule_name``, or first use ``schedule_state=absent``.
 bugfixes:
   - >-
     maintenance, rolling - a member that was ready before its maintenance is back only when the source calls it ready again. A pod

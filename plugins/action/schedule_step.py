@@ -4,7 +4,9 @@
 """The action plugin that does the controller's work for the role ``schedule``: checks, files, trials and AWX."""
 
 import os
+from base64 import b64decode
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from typing import Any
 
 from ansible import constants as C
@@ -14,6 +16,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._private_api import hide_task_source
+from ..module_utils._state.storage.schedules import ScheduleRecord, parse_record, public_record_path
 from ..plugin_utils._inventory.cluster_file import describe_late_hooks
 from ..plugin_utils._inventory.extra_vars import describe_dropped_words
 from ..plugin_utils._inventory.source_options import PluginError
@@ -33,6 +36,7 @@ from ..plugin_utils._schedule.own_playbook import check_own_playbook
 from ..plugin_utils._schedule.pauses import ScheduledTopologies
 from ..plugin_utils._schedule.plain_secrets import find_secret_url_line
 from ..plugin_utils._schedule.project import Controller
+from ..plugin_utils._schedule.replacement import refuse_replacement
 
 _SPEC = {
     "step": {"required": True, "choices": ["prepare", "check", "show_trial", "finish", "alert", *STEPS]},
@@ -90,6 +94,7 @@ class ActionModule(ActionBase):
             tried = dict(outcome.clusters) if outcome else {}
             topologies = self._read_topologies(self._resolve("__schedule_project"), tried)
             if outcome:
+                self._refuse_replacement(topologies.record)
                 topologies.refuse_unseen_pauses(outcome.unpaused)
             result = _judge_trial_and_lists({**self._resolve("__schedule_trial_options"), **data})
             self._warn(result.pop("warnings"))
@@ -112,6 +117,7 @@ class ActionModule(ActionBase):
         found = self._find_files() if is_present and self._resolve("schedule_backend") != "awx" else {}
         topologies = self._read_topologies(found.get("project"))
         if is_present and (self._task.check_mode or not self._resolve("__schedule_can_try")):
+            self._refuse_replacement(topologies.record)
             topologies.refuse_unseen_pauses(None, self._resolve("schedule_backend") == "cron")
         return {"ignores_errors": bool(self._task.ignore_errors), "record": topologies.record._asdict(), **found}
 
@@ -121,6 +127,14 @@ class ActionModule(ActionBase):
         inventories = [*map(str, self._resolve("__schedule_local_inventories"))]
         name, place = str(self._resolve("schedule_name")), str(self._resolve("__schedule_place"))
         return ScheduledTopologies(name, place, inventories, project["topologies"] if project else (), tried or {})
+
+    def _refuse_replacement(self, record: ScheduleRecord) -> None:
+        if self._resolve("schedule_backend") not in ("systemd", "cron"):
+            return
+        source: dict[str, object] = {"src": str(public_record_path(record.name))}
+        found = self._execute_module("ansible.legacy.slurp", source, task_vars=self._variables)
+        with suppress(KeyError, ValueError, TypeError):  # the host has no such schedule, or no readable record
+            refuse_replacement(parse_record(b64decode(str(found["content"]))), record)
 
     def _check_ignored_settings(self) -> None:
         def resolve(name: str) -> Any:

@@ -148,7 +148,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
         if seconds:
             pause = Pause(state.store.clock().wall + seconds, str(request.mask_secrets(params["why"])), _current_user())
     change = PauseChange(state.pause, state.store, backend, pause)
-    changed = change.is_needed
+    changed, earlier = change.is_needed, change.earlier
     if request.check_mode:
         state.store.state.pause = pause  # only in memory, to predict the result
     elif changed:
@@ -159,7 +159,10 @@ def run_module(request: CommandRequest) -> ModuleResult:
         if state.store.is_remote
         else _describe_local_runs(os.path.dirname(location), change)
     )
-    outcome = f"is paused: {paused}" if paused else "is not paused"
+    verb = "would be" if request.check_mode and changed else "is"
+    outcome = f"{verb} paused: {paused}" if paused else f"{verb} resumed" if verb != "is" else "is not paused"
+    if earlier:
+        outcome += f". This {'replaces' if pause else 'ends'} an earlier pause: {describe_pause(earlier)}"
     scheduled = state.store.state.scheduled
     others = "To pause runs that use another state, set paused_until in the topology"
     if scheduled is not None:

@@ -144,6 +144,13 @@ def test_staging_is_apart_from_the_schedule_of_production(tmp_path: Path) -> Non
         assert "This applies to the schedule 'selfheal'" in pause_as_root(production)
         assert is_schedule_paused(schedule)
 
+        refused = schedule.apply(schedule_inventories=[staging, FILE])
+        assert (bool(refused.code), "another schedule_name" in refused.text) == (True, True), refused.text
+        assert is_schedule_paused(schedule)
+        schedule.apply(schedule_inventories=[staging, FILE], schedule_name="staging").ok()
+        schedule.apply(schedule_inventories=[staging, FILE], schedule_state="absent").ok()
+        schedule.apply(schedule_inventories=[staging, FILE]).ok()
+
 
 def test_rolling_refuses_until_the_schedule_that_would_miss_it_is_paused(tmp_path: Path) -> None:
     tasks, log = f"{HOME}/restart.yml", f"{HOME}/visited"

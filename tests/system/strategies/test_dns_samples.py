@@ -15,6 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop import
 from ansible_collections.selfheal.cluster.plugins.module_utils._loop.timing import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CachedDnsAnswerDetector
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
@@ -142,9 +143,8 @@ def test_day_of_scheduled_runs_prunes_no_member_despite_partial_dns_answers(memb
     records = run(simulation.single_runs(SECONDS_PER_DAY))
     assert len(records) == SECONDS_PER_DAY / A_MINUTE
     assert not any(record.changed for record in records)
-    reasons = {refused["reason"] for record in records[::20] for refused in membership_result(record)["refused"]}
-    assert reasons <= {"not_yet", "max_prune"}
-    assert reasons
+    # These runs share no state, so each takes the members that its answer omits for guests.
+    assert {one.reason for record in records[::20] for one in record.plan.actions if one.kind == KEEP} >= {"guest"}
 
 
 def test_partial_dns_answers_get_live_members_pruned_if_absent_for_is_zero() -> None:

@@ -135,7 +135,8 @@ class ProjectCopies:
             return
         members = list_member_names(state, observation)
         is_by_hand = not (self._copy.is_schedule or self._is_live(discovery))
-        is_unapplied = is_by_hand and not (has_effect or has_reached_cluster(applied.names, names, members))
+        has_reached = members and has_reached_cluster(applied.names, names, members)  # no answer shows no change
+        is_unapplied = is_by_hand and not (has_effect or has_reached)
         self._has_new_list = False
 
         def mark_list(stored: State) -> None:

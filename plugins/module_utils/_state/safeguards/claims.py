@@ -29,7 +29,7 @@ _INDEX_LIFETIME = 5.0
 _UNREADABLE_STATE_MESSAGE = (
     "the state in {0.location} (option memory) is damaged or from a newer selfheal.cluster, so nodes that may belong "
     "to its topology are not pruned. Pruning resumes after a day, or when that state is rewritten. If that topology no "
-    "longer exists, run: {0.delete_command}"
+    "longer exists, run `{0.delete_command}`"
 )
 _UNKNOWN_CLAIM = "the stored state could not be read in full, so another topology may still list the member"
 
@@ -168,19 +168,19 @@ def _describe_claims(own: State, claimants: Sequence[_Claimant], expiry: str) ->
         return (
             f"{len(claimants)} stored states ({', '.join(labels)}) still list members of this cluster. If one of these "
             "topologies still runs, give each its own policy.scope, or merge them. If all were renamed, edited or no "
-            f"longer run, the wait ends at {expiry}. To end it now, run: {command}"
+            f"longer run, the wait ends at {expiry}. To end it now, run `{command}`"
         )
     ((other, stored, _expiry),) = claimants
     if own.topology != other.topology:
         return (
             f"topology {other.topology!r} manages the same cluster and still lists the member. Give each topology its "
             f"own policy.scope, or merge the two topologies. If {other.topology!r} was renamed or no longer runs, the "
-            f"wait ends at {expiry}. To end it now, run: {stored.delete_command}"
+            f"wait ends at {expiry}. To end it now, run `{stored.delete_command}`"
         )
     return (
         "this topology's source, driver or scope has changed, and the state from before the change still lists the "
         f"member. The wait ends at {expiry}, unless another inventory still runs a topology of this name. If none "
-        f"does, you can end the wait now with: {stored.delete_command}"
+        f"does, you can end the wait now with `{stored.delete_command}`"
     )
 
 

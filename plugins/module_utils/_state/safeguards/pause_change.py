@@ -29,6 +29,7 @@ class PauseChange:
 
     ``reached``: the schedules on this host that may manage the cluster, each with its best likeness.
     ``schedules``: those of them that get a notice of the new pause.
+    ``earlier``: the longest pause in force that the change replaces or ends.
     ``remaining``: the pause of another topology with the same nodes, which applies to this one too.
     :raises StateError: a run would miss the change, or the stored pause is another cluster's.
     """
@@ -49,6 +50,8 @@ class PauseChange:
         same = [one for one in others if one.location in own or switch.compare(one, self._seen) >= Likeness.UNKNOWN]
         self._replaced = [one for one in same if one.location in own or self._may_replace(one)]
         self.remaining = max((switch.name_pause(one) for one in same if one not in self._replaced), default=None)
+        replaced = (store.state.pause, *(one.pause for one in self._replaced))
+        self.earlier = max((one for one in replaced if one and one.until > now.wall), default=None)
         self.is_needed = bool(pause or store.state.pause or self._replaced)
         for one in self._replaced:
             if not (one.group and one.group.is_remote):

@@ -139,13 +139,13 @@ def _records_directory() -> Path:
 
 def _read_record(path: Path) -> ScheduleRecord | None:
     try:
-        return _parse_record(path.read_bytes())
+        return parse_record(path.read_bytes())
     except OSError, ValueError, TypeError:
         return None
 
 
 @lru_cache(maxsize=8)  # each topology of a fleet reads the record
-def _parse_record(content: bytes) -> ScheduleRecord:
+def parse_record(content: bytes) -> ScheduleRecord:
     stored = json.loads(content)
     return ScheduleRecord(**{field: stored[field] for field in ScheduleRecord._fields if field in stored})
 

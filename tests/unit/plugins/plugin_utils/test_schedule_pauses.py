@@ -11,6 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage im
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.replacement import refuse_replacement
 
 from ..module_utils._state.safeguards.cluster_files import OTHERS, File, command, host, install, is_schedule_paused
 
@@ -60,6 +61,22 @@ def test_installation_without_a_trial_accepts_a_pause_in_the_state_that_it_keeps
     file.pause()
     with pytest.raises(PluginError, match="was not installed") if is_refused else nullcontext():
         scheduled(file, place).refuse_unseen_pauses(None, is_cron)
+
+
+@pytest.mark.parametrize(
+    ("path", "nodes", "is_refused"),
+    [
+        pytest.param("staging", [OTHERS], True, id="a copy for staging"),
+        pytest.param("moved", [], False, id="a moved file"),
+        pytest.param("production", [OTHERS], False, id="an edited file"),
+    ],
+)
+def test_schedule_is_not_replaced_by_one_of_other_clusters(tmp_path, path, nodes, is_refused):
+    old = scheduled(File(tmp_path / "production/app.cluster.yml")).record
+    new = scheduled(File(tmp_path / path / "app.cluster.yml", *nodes)).record
+    with pytest.raises(PluginError, match="another schedule_name") if is_refused else nullcontext():
+        refuse_replacement(old, new)
+    refuse_replacement(old._replace(clusters={}), new)  # a record of release 2 proves nothing
 
 
 def test_schedules_of_one_name_in_two_clusters_keep_their_records_until_their_removal(tmp_path):

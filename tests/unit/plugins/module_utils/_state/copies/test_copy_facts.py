@@ -214,6 +214,14 @@ def test_only_a_written_list_by_hand_without_an_effect_may_be_a_mistake(
     assert [one.is_unapplied for one in state.store.state.node_lists] == [False, may_be_a_mistake]
 
 
+def test_shorter_list_of_a_run_that_no_member_answered_may_be_a_mistake(open_copy):
+    record(open_copy(LAPTOP), listed(FOUR))
+    state = open_copy(LAPTOP)
+    record(state, listed(THREE))
+    state.copies.record_effect(listed(THREE), mesh(names()), False)
+    assert [one.is_unapplied for one in state.store.state.node_lists] == [False, True]
+
+
 def test_list_that_has_had_an_effect_is_no_mistake_in_a_later_round(open_copy):
     record(open_copy(LAPTOP), listed(THREE))
     state = open_copy(LAPTOP)

@@ -164,5 +164,5 @@ def test_one_command_ends_the_claims_of_all_topologies(tmp_path):
         RunsWithoutGuests(place, chat.cluster, chat.clock, topology=topology).converge(FIVE)
     (refusal,) = chat.converge(FOUR)["refusal_causes"]
     assert "2 stored states ('one', 'two')" in refusal["detail"]
-    subprocess.run(["sh", "-c", refusal["detail"].partition("run: ")[2]], check=True)
+    subprocess.run(["sh", "-c", refusal["detail"].split("`")[1]], check=True)
     assert pruned(chat.converge(FOUR)) == [name(5)]
