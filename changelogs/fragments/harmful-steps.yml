@@ -12,6 +12,9 @@ breaking_changes:
   - >-
     schedule role - refuses to replace a host's schedule with one that heals none of its clusters. A copy of ``schedule.yml`` for
     staging silently replaced the schedule of production. Set another ``schedule_name``, or first use ``schedule_state=absent``.
+minor_changes:
+  - >-
+    schedule role - its summary names the topologies that the schedule heals and, with systemd or cron, those that it no longer heals.
 bugfixes:
   - >-
     maintenance, rolling - a member that was ready before its maintenance is back only when the source calls it ready again. A pod

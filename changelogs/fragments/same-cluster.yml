@@ -5,7 +5,7 @@
 breaking_changes:
   - >-
     rolling playbook - refuses to stop a member if a schedule of the cluster uses another state, because that schedule could remove the
-    member. Share the schedule's state, or pause the schedule for at least ``rolling_wait_timeout`` plus ``rolling_expires_after``. The
+    member. Share the schedule's state, or pause the schedule for longer than ``rolling_wait_timeout`` plus ``rolling_expires_after``. The
     error has the command. The module ``maintenance`` only warns.
   - >-
     pause playbook - also reaches a schedule that lists mostly the same nodes under another topology name, and fails if it cannot. Run it
@@ -17,3 +17,7 @@ bugfixes:
     again, so that it records which cluster the schedule manages.
   - >-
     schedule role - also refuses an installation that would miss a pause that was set for the same nodes from another checkout.
+  - >-
+    pause playbook - names the pause that it replaces or ends, and says "would" in check mode.
+  - >-
+    membership - a run by hand that no member has answered no longer puts the schedule's node list behind its own.

@@ -6,7 +6,6 @@
 import os
 from base64 import b64decode
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from typing import Any
 
 from ansible import constants as C
@@ -36,7 +35,7 @@ from ..plugin_utils._schedule.own_playbook import check_own_playbook
 from ..plugin_utils._schedule.pauses import ScheduledTopologies
 from ..plugin_utils._schedule.plain_secrets import find_secret_url_line
 from ..plugin_utils._schedule.project import Controller
-from ..plugin_utils._schedule.replacement import refuse_replacement
+from ..plugin_utils._schedule.replacement import describe_healed, refuse_replacement
 
 _SPEC = {
     "step": {"required": True, "choices": ["prepare", "check", "show_trial", "finish", "alert", *STEPS]},
@@ -85,16 +84,20 @@ class ActionModule(ActionBase):
             is_present = self._resolve("schedule_state") == "present"
             was_tried = is_present and self._resolve("__schedule_can_try")
             tried = self._resolve("__schedule_trial_verdict")["tried"] if was_tried else {}
-            self._read_topologies(self._resolve("__schedule_found").get("project"), tried).keep_record(is_present)
+            found = self._resolve("__schedule_found")
+            topologies = self._read_topologies(found.get("project"), tried)
+            topologies.keep_record(is_present)
             if is_present:
-                Display().display(f"{self._subject}: {data['text'].rstrip()}")
+                healed = describe_healed(_decode_record(found["installed"]), topologies.record)
+                line = f"\n  Heals:    {healed}" if topologies.record.topologies else ""
+                Display().display(f"{self._subject}: {data['text'].rstrip()}{line}")
             return {}
         if step == "show_trial":
             outcome = parse_trial_output(data["output"])
             tried = dict(outcome.clusters) if outcome else {}
             topologies = self._read_topologies(self._resolve("__schedule_project"), tried)
             if outcome:
-                self._refuse_replacement(topologies.record)
+                refuse_replacement(_decode_record(self._resolve("__schedule_found")["installed"]), topologies.record)
                 topologies.refuse_unseen_pauses(outcome.unpaused)
             result = _judge_trial_and_lists({**self._resolve("__schedule_trial_options"), **data})
             self._warn(result.pop("warnings"))
@@ -116,8 +119,9 @@ class ActionModule(ActionBase):
         is_present = self._resolve("schedule_state") == "present"
         found = self._find_files() if is_present and self._resolve("schedule_backend") != "awx" else {}
         topologies = self._read_topologies(found.get("project"))
+        found["installed"] = self._read_installed(topologies.record.name) if is_present else ""
         if is_present and (self._task.check_mode or not self._resolve("__schedule_can_try")):
-            self._refuse_replacement(topologies.record)
+            refuse_replacement(_decode_record(found["installed"]), topologies.record)
             topologies.refuse_unseen_pauses(None, self._resolve("schedule_backend") == "cron")
         return {"ignores_errors": bool(self._task.ignore_errors), "record": topologies.record._asdict(), **found}
 
@@ -128,13 +132,12 @@ class ActionModule(ActionBase):
         name, place = str(self._resolve("schedule_name")), str(self._resolve("__schedule_place"))
         return ScheduledTopologies(name, place, inventories, project["topologies"] if project else (), tried or {})
 
-    def _refuse_replacement(self, record: ScheduleRecord) -> None:
+    def _read_installed(self, name: str) -> str:
+        """Return the record of the host's schedule of this name in Base64, or an empty string."""
         if self._resolve("schedule_backend") not in ("systemd", "cron"):
-            return
-        source: dict[str, object] = {"src": str(public_record_path(record.name))}
-        found = self._execute_module("ansible.legacy.slurp", source, task_vars=self._variables)
-        with suppress(KeyError, ValueError, TypeError):  # the host has no such schedule, or no readable record
-            refuse_replacement(parse_record(b64decode(str(found["content"]))), record)
+            return ""
+        source: dict[str, object] = {"src": str(public_record_path(name))}
+        return str(self._execute_module("ansible.legacy.slurp", source, task_vars=self._variables).get("content", ""))
 
     def _check_ignored_settings(self) -> None:
         def resolve(name: str) -> Any:
@@ -205,6 +208,13 @@ class ActionModule(ActionBase):
             return str(self._loader.get_text_file_contents(path))
         except AnsibleError:
             return ""
+
+
+def _decode_record(content: str) -> ScheduleRecord | None:
+    try:
+        return parse_record(b64decode(content))
+    except ValueError, TypeError:  # the host has no such schedule, or no readable record
+        return None
 
 
 def _vault_password_files() -> list[str]:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps an installation from replacing the schedule of other clusters, as a copy of ``schedule.yml`` would."""
+"""Compares an installation with the schedule that it replaces, which may be that of other clusters."""
 
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._state.storage.sameness import ClusterDescription, Likeness, compare_clusters
@@ -9,9 +9,11 @@ from ...module_utils._state.storage.schedules import ScheduledCluster, ScheduleR
 from .._inventory.source_options import PluginError
 
 
-def refuse_replacement(old: ScheduleRecord, new: ScheduleRecord) -> None:
+def refuse_replacement(old: ScheduleRecord | None, new: ScheduleRecord) -> None:
     """Raise ``PluginError`` if the host's schedule of this name is known to heal only other clusters."""
-    if _heals_other_clusters(old, new):
+    if not (old and old.topologies and new.topologies):
+        return
+    if all(_is_other(old, one, new, other) for one in old.topologies for other in new.topologies):
         raise PluginError(
             f"{new.place} already has a schedule of this name. It heals {abbreviate_names(old.topologies)} of "
             f"{abbreviate_names(old.files)}, and this installation would end that. Nothing was changed. To keep both "
@@ -20,13 +22,20 @@ def refuse_replacement(old: ScheduleRecord, new: ScheduleRecord) -> None:
         )
 
 
-def _heals_other_clusters(old: ScheduleRecord, new: ScheduleRecord) -> bool:
-    is_other_file = set(old.files).isdisjoint(new.files)
-    pairs = [(old.describe(one), new.describe(other)) for one in old.topologies for other in new.topologies]
-    return bool(pairs) and all(
-        (is_other_file or _have_other_inventories(one, other)) and _are_other_clusters(one, other)
-        for one, other in pairs
-    )
+def describe_healed(old: ScheduleRecord | None, new: ScheduleRecord) -> str:
+    """Name the topologies that the schedule now heals, and those that it no longer does."""
+    healed = f"{abbreviate_names(new.topologies)} ({abbreviate_names(new.files)})"
+    if not old:
+        return healed
+    dropped = [one for one in old.topologies if one not in new.topologies or _is_other(old, one, new, one)]
+    return f"{healed}. No longer: {abbreviate_names(dropped)} ({abbreviate_names(old.files)})" if dropped else healed
+
+
+def _is_other(old: ScheduleRecord, old_name: str, new: ScheduleRecord, new_name: str) -> bool:
+    """Return True for another cluster from another origin. An edit of a file may replace all its nodes."""
+    one, other = old.describe(old_name), new.describe(new_name)
+    has_other_origin = set(old.files).isdisjoint(new.files) or _have_other_inventories(one, other)
+    return has_other_origin and _are_other_clusters(one, other)
 
 
 def _have_other_inventories(one: ScheduledCluster, other: ScheduledCluster) -> bool:

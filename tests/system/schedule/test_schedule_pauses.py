@@ -147,7 +147,9 @@ def test_staging_is_apart_from_the_schedule_of_production(tmp_path: Path) -> Non
         refused = schedule.apply(schedule_inventories=[staging, FILE])
         assert (bool(refused.code), "another schedule_name" in refused.text) == (True, True), refused.text
         assert is_schedule_paused(schedule)
-        schedule.apply(schedule_inventories=[staging, FILE], schedule_name="staging").ok()
+        assert (
+            "Heals: chat (" in schedule.apply(schedule_inventories=[staging, FILE], schedule_name="staging").ok().text
+        )
         schedule.apply(schedule_inventories=[staging, FILE], schedule_state="absent").ok()
         schedule.apply(schedule_inventories=[staging, FILE]).ok()
 

@@ -11,7 +11,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage im
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.replacement import refuse_replacement
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.replacement import (
+    describe_healed,
+    refuse_replacement,
+)
 
 from ..module_utils._state.safeguards.cluster_files import OTHERS, File, command, host, install, is_schedule_paused
 
@@ -77,6 +80,15 @@ def test_schedule_is_not_replaced_by_one_of_other_clusters(tmp_path, path, nodes
     with pytest.raises(PluginError, match="another schedule_name") if is_refused else nullcontext():
         refuse_replacement(old, new)
     refuse_replacement(old._replace(clusters={}), new)  # a record of release 2 proves nothing
+    assert ("No longer: chat" in describe_healed(old, new)) == is_refused
+
+
+def test_summary_names_the_topologies_that_a_schedule_heals_and_has_dropped(tmp_path):
+    new = scheduled(File(tmp_path / "app.cluster.yml")).record
+    old, file = new._replace(topologies=["chat", "kv"]), tmp_path / "app.cluster.yml"
+    refuse_replacement(old, new)
+    assert describe_healed(None, new) == f"chat ({file})"
+    assert describe_healed(old, new) == f"chat ({file}). No longer: kv ({file})"
 
 
 def test_schedules_of_one_name_in_two_clusters_keep_their_records_until_their_removal(tmp_path):
