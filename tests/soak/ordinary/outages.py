@@ -90,10 +90,8 @@ class Outages:
         await self._let_time_pass_for(pod.name)
         await self._until_heard(pod.name)
         await self._repair(pod)
-        ended = await self._run(
-            "ansible", TOPOLOGY, "-m", "selfheal.cluster.maintenance", "-a", f"node={pod.name} state=absent"
-        )
-        ended.ok()
+        options = f"topology={TOPOLOGY} node={pod.name} state=absent"
+        (await self._run("ansible", "localhost", "-m", "selfheal.cluster.maintenance", "-a", options)).ok()
 
     async def _run(self, command: str, *arguments: str) -> Run:
         return await asyncio.to_thread(Ansible(self._life.disks).run, command, "-i", "soak.cluster.yml", *arguments)
