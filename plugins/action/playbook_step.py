@@ -13,7 +13,7 @@ from ..module_utils._io.awx_job import export_awx_launch
 from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._results.findings import warnings_beside_report
-from ..module_utils._state.storage.namesakes import export_inventories
+from ..module_utils._state.storage.jobs import export_inventories
 from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
 from ..plugin_utils._report.check import Criteria

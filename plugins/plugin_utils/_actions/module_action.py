@@ -28,7 +28,7 @@ from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
-from ...module_utils._state.storage.namesakes import export_inventories
+from ...module_utils._state.storage.jobs import export_inventories
 from .._inventory.source_options import TopologyError
 from .._inventory.vars_from import list_kept_topologies
 from .._runner.event_tail import follow_event_files

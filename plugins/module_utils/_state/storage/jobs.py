@@ -6,12 +6,14 @@
 import os
 import re
 import socket
-from typing import NamedTuple
+from collections.abc import Mapping
+from typing import Any, NamedTuple
 
 from ..._io.awx_job import NAME_PREFIX, current_awx_job
 
 SCHEDULE_VARIABLE = "SELFHEAL_CLUSTER_SCHEDULE"
 """The role ``schedule`` sets this environment variable to the schedule's name."""
+INVENTORIES_VARIABLE = "SELFHEAL_CLUSTER_INVENTORY_SOURCES"
 _TRIAL_VARIABLE = "SELFHEAL_CLUSTER_TRIAL"
 """The role sets this in a trial: ``make_current:``, and the topologies whose list the trial makes current, if any."""
 _CRONJOB_POD = re.compile(r".+-[0-9]{8}-[a-z0-9]{5}|(?=.{63}$).+-[0-9]{5,8}[a-z0-9]{5}")
@@ -26,6 +28,11 @@ class RunContext(NamedTuple):
 
     job: str = ""
     is_scheduled: bool = False
+
+
+def export_inventories(variables: Mapping[str, Any]) -> None:
+    """Copy the play's inventory sources to the environment, where modules on the controller can read them."""
+    os.environ[INVENTORIES_VARIABLE] = os.pathsep.join(map(str, variables.get("ansible_inventory_sources") or ()))
 
 
 def detect_run_context() -> RunContext:

@@ -10,11 +10,10 @@ they list later. Another file shares it if it lists one of its nodes, as a secon
 import hashlib
 import os
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
-from typing import Any
 
 from ..._model.errors import ClusterError
 from ..._model.options import Topology
@@ -23,11 +22,10 @@ from .clock import now
 from .definitions import hash_written_source
 from .directory import read_state
 from .identity import hash_sources
-from .jobs import SCHEDULE_VARIABLE, detect_run_context
+from .jobs import INVENTORIES_VARIABLE, SCHEDULE_VARIABLE, detect_run_context
 from .sameness import ClusterDescription, Likeness, Nodes, compare_clusters
 from .schema import State, decode_state
 
-_INVENTORIES_VARIABLE = "SELFHEAL_CLUSTER_INVENTORY_SOURCES"
 _REMOTE = re.compile(rb"(?m)^\s*url\s*=\s*(?:\w+://[^/\s]*|[^/\s]*:)?/*([^?\s]+?)/?(?:\.git)?/?(?:\?\S*)?\s*$")
 """The path in the URL of a repository's first remote, without the host, which may have credentials."""
 
@@ -48,11 +46,6 @@ def label_file(path: str | None) -> str:
 def label_inventories(paths: Iterable[str]) -> list[str]:
     """Return the labels of the inventories that may give a cluster file's templates their values."""
     return sorted({label_file(os.path.abspath(one)) for one in paths if not re.search(r"\.cluster\.ya?ml$", one)})
-
-
-def export_inventories(variables: Mapping[str, Any]) -> None:
-    """Copy the play's inventory sources to the environment, where modules on the controller can read them."""
-    os.environ[_INVENTORIES_VARIABLE] = os.pathsep.join(map(str, variables.get("ansible_inventory_sources") or ()))
 
 
 class ListedCluster:
@@ -88,7 +81,7 @@ class ListedCluster:
             label=self.label,
             file=self.file,
             is_live=not self.reads_project,
-            inventories=label_inventories(filter(None, os.environ.get(_INVENTORIES_VARIABLE, "").split(os.pathsep))),
+            inventories=label_inventories(filter(None, os.environ.get(INVENTORIES_VARIABLE, "").split(os.pathsep))),
         )
 
     def find_state(self, folder: str, owners: Sequence[str] = ()) -> str | None:

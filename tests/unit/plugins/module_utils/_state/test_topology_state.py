@@ -317,7 +317,7 @@ def test_refusal_after_an_edit_says_when_the_wait_ends_and_how_to_end_it(tmp_pat
     assert refusal["reason"] == "claimed"
     assert cause in refusal["detail"]
     assert f"ends at {ends}" in refusal["detail"]
-    assert shlex.split(refusal["detail"].rpartition(": ")[2]) == ["rm", "-r", str(before.folder)]
+    assert shlex.split(refusal["detail"].split("`")[1]) == ["rm", "-r", str(before.folder)]
     shutil.rmtree(before.folder)
     assert name(5) in pruned(after.converge(names(*listed)))
 
