@@ -15,7 +15,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop import
 from ansible_collections.selfheal.cluster.plugins.module_utils._loop.timing import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CachedDnsAnswerDetector
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
@@ -25,6 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
+from tests.harness.erlang.clusters import NO_GUESTS
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.virtual_time import run
 from tests.unit.plugins.module_utils._planner.plans import name, names
@@ -76,7 +76,7 @@ class Simulation:
                 "topology": "chat",
                 "strategy": "dns",
                 "config": {"query": "app.example.test", "node_basename": "app"},
-                "policy": policy,
+                "policy": {**NO_GUESTS, **policy},  # without a state, each omitted member would be a guest
             }
         )
         self.driver = SimulatedDriver(Cluster(names(*range(1, members + 1))))
@@ -143,8 +143,9 @@ def test_day_of_scheduled_runs_prunes_no_member_despite_partial_dns_answers(memb
     records = run(simulation.single_runs(SECONDS_PER_DAY))
     assert len(records) == SECONDS_PER_DAY / A_MINUTE
     assert not any(record.changed for record in records)
-    # These runs share no state, so each takes the members that its answer omits for guests.
-    assert {one.reason for record in records[::20] for one in record.plan.actions if one.kind == KEEP} >= {"guest"}
+    reasons = {refused["reason"] for record in records[::20] for refused in membership_result(record)["refused"]}
+    assert reasons <= {"not_yet", "max_prune"}
+    assert reasons
 
 
 def test_partial_dns_answers_get_live_members_pruned_if_absent_for_is_zero() -> None:
