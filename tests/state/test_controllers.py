@@ -46,7 +46,7 @@ def test_pause_and_approval_by_name_reach_every_controller(controller, memory, t
 
         status = run("status").ok().output
         assert f"State: {memory} (no scheduled run has used it)" in status
-        command = shlex.split(re.search(r"now, run `(.*)`", status)[1])
+        command = shlex.split(re.search(r"now, run: (.*)", status)[1])
         approval = command[-2:]
         assert approval[1] == f"converge_remove={dead}"
 

@@ -130,6 +130,7 @@ def test_renamed_config_holds_a_stop_only_if_info_gives_no_proof() -> None:
     ) as cluster:
         for node in (cluster[2], *cluster[4:]):  # INFO shows which nodes have the file
             node.call("SETUP", "SET", "appendonly", "yes")
+            wait_until(lambda one=node: not one.number("aof_rewrite_in_progress"), PATIENCE, "the append-only file")
         result = cluster.status()
         held = [node for node in cluster if why_not_safe_to_stop(result, node)]
         assert (result["verdict"], held) == ("whole", [cluster[0]]), messages(result)
