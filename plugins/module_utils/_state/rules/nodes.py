@@ -55,7 +55,11 @@ def find_once_listed(state: State, discovery: Discovery, observation: Observatio
         # An eviction alone may be that of a guest which a person has named.
         return is_same or bool((node.process or node.was_listed) and not discovery.may_generate(name))
 
-    return frozenset(name for name, node in state.known_nodes.records.items() if is_listed_process(name, node))
+    # A schedule that is behind reconnects a pruned node, of which only the earlier lists then tell.
+    earlier = {name_in_entry(entry) for entry in frozenset[str]().union(*(one.names for one in state.node_lists))}
+    written = (name for name in earlier - discovery.names if not discovery.may_generate(name))
+    records = state.known_nodes.records
+    return frozenset(name for name, node in records.items() if is_listed_process(name, node)).union(written)
 
 
 def record_source_names(state: State, reading: ClusterReading) -> State:
