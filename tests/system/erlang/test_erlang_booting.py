@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import members as erlang_members
 
 from tests.harness.erlang.beam import beams, join, wait_whole
-from tests.harness.erlang.clusters import heal, looping, lost_links, topology
+from tests.harness.erlang.clusters import NO_GUESTS, heal, looping, lost_links, topology
 from tests.harness.waiting import wait_until
 from tests.system.erlang.test_erlang_joins import start_listener
 
@@ -84,7 +84,7 @@ def test_loop_removes_a_booting_node_that_it_reads_through_a_peer():
         *members, new = nodes
         begin_to_boot(new)
         join(nodes)
-        with looping(topology([node.name for node in members], new.port)) as events:
+        with looping(topology([node.name for node in members], new.port, NO_GUESTS)) as events:
             wait_until(lambda: "left" in [one["event"] for one in events], 60, "the removal")
             assert "failed" not in str(events)
         assert (new.peers(), lost_links(members, but=[new])) == (set(), {})

@@ -21,6 +21,7 @@ from tests.harness.certificates import CertificateAuthority
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.erlang.beam import beams, join, wait_whole
 from tests.harness.erlang.clusters import (
+    NO_GUESTS,
     SLOW_TICKS,
     connect_from_own_address,
     heal,
@@ -110,7 +111,7 @@ def test_lone_node_does_not_dial_a_member_that_the_same_round_removes():
     with beams(5) as nodes:
         removed, *listed = nodes
         join(nodes[:4])
-        assert heal(listed)["verdict"] == "whole"
+        assert heal(listed, policy=NO_GUESTS)["verdict"] == "whole"
         assert not removed.ups()
 
 

@@ -17,7 +17,7 @@ from ..storage.known_nodes import KnownNode
 from ..storage.records import MemberProcess
 from ..storage.schema import State
 from .list_owners import find_foreign_nodes
-from .lists import shows_processes
+from .lists import is_superseded, shows_processes
 from .readings import ClusterReading, SourceReading
 from .timers import without_absences
 
@@ -31,7 +31,10 @@ def with_records(state: State, changed: Mapping[str, KnownNode]) -> State:
 def record_unlisted(state: State, reading: SourceReading) -> State:
     """Record the nodes that the last discovery has listed and this one omits. They are no guests."""
     known, listed = state.known_nodes, reading.discovery.names
-    omitted = state.nodes.keys() - state.unlisted.keys() - listed
+    current = state.nodes.keys() - state.unlisted.keys()
+    omitted = current - listed
+    if listed - current and is_superseded(state, reading.own_list):
+        omitted |= listed - current  # such a list makes no claims, but its run reconnects the nodes that only it has
     names = omitted | listed.intersection(known.records)
     return with_records(state, {name: known.get(name)._replace(was_listed=name in omitted) for name in names})
 
@@ -55,11 +58,7 @@ def find_once_listed(state: State, discovery: Discovery, observation: Observatio
         # An eviction alone may be that of a guest which a person has named.
         return is_same or bool((node.process or node.was_listed) and not discovery.may_generate(name))
 
-    # A schedule that is behind reconnects a pruned node, of which only the earlier lists then tell.
-    earlier = {name_in_entry(entry) for entry in frozenset[str]().union(*(one.names for one in state.node_lists))}
-    written = (name for name in earlier - discovery.names if not discovery.may_generate(name))
-    records = state.known_nodes.records
-    return frozenset(name for name, node in records.items() if is_listed_process(name, node)).union(written)
+    return frozenset(name for name, node in state.known_nodes.records.items() if is_listed_process(name, node))
 
 
 def record_source_names(state: State, reading: ClusterReading) -> State:
