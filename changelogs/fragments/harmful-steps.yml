@@ -4,6 +4,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 breaking_changes:
   - >-
+    maintenance, rolling - refuse to stop a member of etcd or RabbitMQ that is stored under its pod's IP address. If your tasks keep the
+    pods, name the members in ``rolling_will_return``. For etcd, ``driver_config.update_peer_urls`` allows the stop too.
+  - >-
     maintenance, rolling - refuse to stop a node that runs CouchDB, because nodes without volumes lost most documents. If each node has
     a lasting volume, add ``unchecked:*`` to ``policy.accept_loss``.
   - >-
@@ -15,7 +18,17 @@ breaking_changes:
 minor_changes:
   - >-
     schedule role - its summary names the topologies that the schedule heals and, with systemd or cron, those that it no longer heals.
+  - >-
+    converge, rolling - one printed command accepts all doubts about a step, always through ``converge_policy_override``. For a Redis
+    shard, one command removes the primary and its replicas. The result key ``overrides`` has ``risks``.
 bugfixes:
+  - >-
+    maintenance, rolling - a member of etcd, Redis, MongoDB or Patroni does not stop while it serves a backup or a full copy.
+  - >-
+    maintenance, rolling - an etcd member that returns at a new address is back only when its peer URL is corrected. Restarting all
+    members in that way left them without links.
+  - >-
+    maintenance, rolling - warn if an ejabberd member holds the only running replica of a table.
   - >-
     maintenance, rolling - a member that was ready before its maintenance is back only when the source calls it ready again. A pod
     counted as back as soon as it was linked, which could leave an application without a ready pod.

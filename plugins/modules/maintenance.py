@@ -103,10 +103,13 @@ options:
   will_return:
     description:
       - The names of the members that may stop despite the refusal V(cannot_return), because you have corrected their
-        configuration file since they started.
+        configuration file since they started, or because their pods stay.
     type: list
     elements: str
     default: []
+  policy_override:
+    description: See O(selfheal.cluster.membership#module:policy_override).
+    type: dict
   events_file:
     description:
       - A file to which the progress of a wait is appended, as JSON lines. The progress is also shown on the terminal if
@@ -352,6 +355,7 @@ COMMAND = Command(
         "take_over": {"type": "bool", "default": False},
         "leader_first": {"type": "bool", "default": False},
         "will_return": {"type": "list", "elements": "str", "default": []},
+        "policy_override": {"type": "dict"},
         "events_file": {"type": "path"},
         "unit": {"type": "str", "default": "member", "choices": ["member", "machine"]},
         "holder": {"type": "str", "default": ""},

@@ -394,8 +394,8 @@ overrides:
   description:
     - How a person can override the refusals that need more than a name (see RV(removable)), for one run. The quorum
       and a doubtful discovery have no override.
-    - C(variables) is the JSON text of the extra variables for the playbook C(converge), and C(gives_up) names the data
-      that such a run loses. C(action), C(nodes) and C(reason) identify the refusal.
+    - C(variables) is the JSON text of the extra variables for the playbook C(converge). C(gives_up) names the data
+      that such a run loses, and C(risks) the checks that it skips. C(action), C(nodes) and C(reason) identify the step.
   returned: always
   type: list
   elements: dict
@@ -404,6 +404,7 @@ overrides:
       reason: last_copy
       nodes: [rabbit@mq3]
       gives_up: [queue://mail]
+      risks: []
       variables: '{"converge_remove": ["rabbit@mq3"], "converge_policy_override": {"accept_loss": ["queue://mail"]}}'
 refusal_causes:
   description: The explanations of RV(refused). Nodes that are refused for the same cause share one entry.

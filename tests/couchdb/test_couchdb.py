@@ -116,7 +116,7 @@ def test_member_list_that_differs_from_the_source_is_reported_until_the_advice_i
 
         (reason,) = may_stop(servers)["reasons"]
         assert (reason["reason"], "lasting volume" in reason["detail"]) == ("last_copy", True)
-        assert may_stop(servers, **json.loads(reason["detail"].split("'")[-2])["topology_policy"])["ok"]
+        assert may_stop(servers, **json.loads(reason["detail"].split("'")[-2])["converge_policy_override"])["ok"]
 
         result = run(members)
         assert (result["changed"], [one["reason"] for one in result["refused"]]) == (False, ["other_membership"])

@@ -589,5 +589,11 @@ def printed_override(text: str) -> dict[str, Any]:
     return dict(json.loads(re.findall("-e '(.*?)'", text)[0])["converge_policy_override"])
 
 
+def offered_override(result: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the policy options of the only command that a run offers."""
+    (override,) = result["overrides"]
+    return dict(json.loads(override["variables"])["converge_policy_override"])
+
+
 def messages(result: Mapping[str, Any]) -> str:
     return "\n".join([result.get("msg", ""), *result["warnings"]])

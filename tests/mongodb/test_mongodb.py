@@ -118,7 +118,7 @@ def test_nothing_changes_or_stops_unless_a_majority_can_take_writes(tmp_path):
         with majority_writes([a, b, c]):
             c.command("fsync", lock=True)
             assert refusals(heal([a, c])) == {b.host: "no_quorum"}
-            assert may_stop([a, b, c]) == ["db3"]
+            assert may_stop([a, b, c]) == []  # the stop of the locked member would spoil a backup
             c.command("fsyncUnlock")
         a.command("fsync", lock=True)
         result = heal([a, b, c])

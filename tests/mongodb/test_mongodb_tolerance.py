@@ -9,7 +9,7 @@ import pytest
 from pymongo import MongoClient
 
 from tests.harness.etcd_runs import warnings
-from tests.harness.mongodb import QUICK, heal, initiate, mongods
+from tests.harness.mongodb import QUICK, heal, initiate, may_stop, mongods
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
 from tests.harness.waiting import wait_until
 
@@ -50,3 +50,17 @@ def test_set_with_an_arbiter_tolerates_no_failure_and_the_printed_removal_ends_t
         primary.command("replSetReconfig", {**config, "version": config["version"] + 1, "members": members})
         noted = primary.command("appendOplogNote", data={}, writeConcern={"w": "majority", "wtimeout": 30_000})
         assert ("writeConcernError" in noted, arbiter.host in primary.votes()) == (False, True)
+
+
+def test_source_of_an_initial_sync_stops_only_when_the_copy_is_complete(tmp_path):
+    with mongods(tmp_path, 4, options=["--setParameter=enableTestCommands=1"]) as servers:
+        *members, new = servers
+        initiate(members)
+        new.command("configureFailPoint", "initialSyncHangBeforeCopyingDatabases", mode="alwaysOn")
+        heal(servers)
+        wait_until(lambda: new.command("replSetGetStatus")["syncSourceHost"], 60, "the initial sync")
+        source = new.command("replSetGetStatus")["syncSourceHost"]
+        others = {one.name for one in members if one.host != source}
+        wait_until(lambda: set(may_stop(servers)) - {new.name} == others, 60, "the refusal")
+        new.command("configureFailPoint", "initialSyncHangBeforeCopyingDatabases", mode="off")
+        wait_until(lambda: len(may_stop(servers)) == 4, 60, "the end of the initial sync")

@@ -5,6 +5,7 @@
 
 import re
 import shlex
+import subprocess
 from functools import partial
 
 import pytest
@@ -20,6 +21,7 @@ from tests.harness.patroni import (
     USERNAME,
     Patroni,
     diverge,
+    find_programs,
     patroni_cluster,
     wait_until_healthy,
     writes,
@@ -85,6 +87,13 @@ def test_primary_stays_unless_a_replica_can_replace_it(tmp_path):
     with patroni_cluster(tmp_path, 2) as members, writes(members):
         primary, replica = members
         assert gate(members).may_stop("two") == ["db1", "db2"]
+        slowly = "--username=postgres", "--checkpoint=fast", "--max-rate=32", f"--pgdata={tmp_path / 'backup'}"
+        with subprocess.Popen([find_programs() / "pg_basebackup", f"--host={primary.address}", *slowly]) as backup:
+            try:
+                wait_until(lambda: "sending a base backup" in str(gate(members).stops()["db1"]), 60, "the backup")
+            finally:
+                backup.terminate()
+        wait_until(lambda: gate(members).may_stop() == ["db1", "db2"], 60, "the end of the backup")
         for process in ("startup", "walreceiver"):
             with replica.process.frozen(process):
                 primary.sql("CREATE TABLE t AS SELECT generate_series(1, 100000); DROP TABLE t")

@@ -113,6 +113,9 @@ async def _return_to_service(session: Session, reconnector: Reconnector, name: s
     if table and isinstance(rules, ReplaceableMemberRules) and (name in table.joinable or poll.has_new_id(name)):
         planned = reconnector.plan_table_additions(poll.discovery, poll.observation)
         actions, why = rules.plan_return_of_empty_node(name, planned, table, why)
+    elif table and name in table.by_name and table.by_name[name].peer_problem:
+        planned = reconnector.plan_table_additions(poll.discovery, poll.observation)
+        actions = [one for one in planned if (one.kind, one.node, one.reason) == (CONNECT, name, Reason.PEER_URL)]
     elif not rules.keeps_table and name in poll.observation.views:
         actions = await reconnector.plan_mesh_links(name, poll.discovery, poll.observation)
     elif table and not why and poll.should_vote(name) and not table.by_name[name].voter:

@@ -180,9 +180,13 @@ class Finding:
 
 @dataclass(frozen=True)
 class Refusal(Finding):
-    """The finding that a step must not be taken. Its ``cause`` also says what clears it."""
+    """The finding that a step must not be taken. Its ``cause`` also says what clears it.
+
+    ``doubted``: the entries of ``policy.accept_loss`` that would lift the refusal, and that a run may offer.
+    """
 
     code: Reason
+    doubted: tuple[str, ...] = ()
 
 
 def findings_with_code(code: Code, *causes: str | None) -> tuple[Finding, ...]:

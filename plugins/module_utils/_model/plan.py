@@ -28,6 +28,7 @@ class Action(NamedTuple):
     ``is_replaced``: the prune removes a dead member whose node is a member again, so ``max_prune`` does not count it.
     ``is_draining``: the refused prune concerns a running member whose delay is not over, so nothing is wrong yet.
     ``finding``: a refusal's ``detail`` as data, if it has evidence that differs between nodes with the same cause.
+    ``doubted``: the entries of ``policy.accept_loss`` that would lift a refusal.
     """
 
     kind: str
@@ -41,6 +42,7 @@ class Action(NamedTuple):
     is_replaced: bool = False
     finding: Finding | None = None
     is_draining: bool = False
+    doubted: tuple[str, ...] = ()
 
     @property
     def operation_name(self) -> str | None:

@@ -35,6 +35,7 @@ class OverrideResult(TypedDict):
     reason: str
     nodes: list[str]
     gives_up: list[str]
+    risks: list[str]
     variables: str
 
 

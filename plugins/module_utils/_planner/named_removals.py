@@ -81,7 +81,9 @@ def find_removable_members(
     if not refused or policy.remove is not None:
         return []
     named = plan_with(replace(policy, confirmations=1, remove=tuple(map(observation.member_key, refused))))
-    leaving = {one.node for one in named.actions if one.kind == PRUNE or one.reason == Reason.CHANGING}
+    # A member that waits for a refused step would not leave, or would leave out of order if it alone were named.
+    waits = (Reason.CHANGING,) if named.connects or named.prunes else ()
+    leaving = {one.node for one in named.actions if one.kind == PRUNE or one.reason in waits}
     return [observation.member_key(name) for name in sorted(refused & leaving)]
 
 

@@ -17,7 +17,8 @@ from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
-from .._rules.base import Rules, escape_data_name, is_data_loss_accepted
+from .._rules.base import Rules
+from .._rules.doubts import escape_data_name, find_unaccepted
 from .prune import OVERRIDABLE_REFUSALS, may_prune_running_members, refuse_if_source_lists_minority
 
 _MOST_MEMBERS = 10
@@ -29,13 +30,14 @@ type Planner = Callable[[Policy, Observation, Rules], Plan]
 
 
 class Override(NamedTuple):
-    """The extra variables of one run that makes refused steps, and the data that this run gives up."""
+    """The extra variables of one run that makes refused steps, the data that it gives up, and its other risks."""
 
     reason: Reason
     nodes: tuple[str, ...]
     variables: Mapping[str, Any]
     gives_up: tuple[str, ...] = ()
     action: str | None = None
+    risks: tuple[str, ...] = ()
 
 
 def override_to_make_current(planned: Plan) -> Override:
@@ -65,14 +67,16 @@ def explain_obstacles(
     removals = [one for one in refused if one.refused == PRUNE]
     doubted = refuse_if_source_lists_minority([one.node for one in removals], discovery, observation.member_table)
     stopped = [one for one in removals if one.node not in observation.responding_or_linked_nodes]
+    dependents = {one: rules.find_dependent_members(one.node, observation) for one in removals}
     details, overrides = {}, []
     for action in refused:
         trial = _Trial(*inputs, plan_with, given)
         found = trial.find_obstacles(action)
+        followers = [one for one in removals if one.node in dependents.get(action, ())]
         if action in removals and action.node in doubted:
             if all(one.reason != Reason.TOO_FEW_DESIRED for one in found):
                 found.append(action._replace(reason=Reason.TOO_FEW_DESIRED, detail=doubted[action.node]))
-        elif override := trial.build_override(action, ()):
+        elif override := trial.build_override(action, followers):
             overrides.append(override)
         elif action in stopped and len(stopped) > 1 and not doubted:
             # For example, a dead primary can leave only together with its dead replica.
@@ -83,12 +87,14 @@ def explain_obstacles(
             overrides += filter(None, [trial.build_override(action, others)])
         details[action] = _describe_obstacles(found)
     actions = (one._replace(detail=details[one]) if one in details else one for one in planned.actions)
-    return replace(planned, actions=tuple(actions)), overrides
+    # A replica leaves with its primary's command. Its own command would leave the shard without a copy.
+    following = {name for names in dependents.values() for name in names}
+    return replace(planned, actions=tuple(actions)), [one for one in overrides if not following.issuperset(one.nodes)]
 
 
 def _may_have_override(action: Action, rules: Rules) -> bool:
     if action.finding or action.refused == CONNECT:
-        return not action.finding and action.reason == Reason.LAST_COPY
+        return not action.finding and bool(action.doubted)
     return action.reason == Reason.PRUNE_LIVE or not rules.is_mesh
 
 
@@ -111,6 +117,7 @@ class _Trial:
         self._plan_with = plan_with
         self._options: dict[str, Any] = {}
         self._gives_up: list[str] = []
+        self._risks: list[str] = []
 
     def find_obstacles(self, first: Action) -> list[Action]:
         """Return the refusals that a step gets, one after the other, as each is overridden."""
@@ -148,7 +155,7 @@ class _Trial:
         }
         variables = {"converge_remove": list(keys), **{name: one for name, one in options.items() if one}}
         nodes = (step.node, *(one.node for one in others))
-        return Override(step.reason, nodes, variables, tuple(self._gives_up), step.refused)
+        return Override(step.reason, nodes, variables, tuple(self._gives_up), step.refused, tuple(self._risks))
 
     def _plan(self) -> Plan:
         policy = replace(self._policy, **self._options)
@@ -179,13 +186,11 @@ class _Trial:
             self._observation = replace(self._observation, member_table=replace(table, entries=entries))
             self._options["silent_is_dead"] = True
             return True
-        if refusal.reason == Reason.LAST_COPY:
-            accepted = self._options.get("accept_loss", self._policy.accept_loss)
-            data = self._rules.find_data_to_give_up(name, self._observation)
-            if lost := [one for one in data if not is_data_loss_accepted(one, accepted)]:
-                self._options["accept_loss"] = (*accepted, *map(escape_data_name, lost))
-                self._gives_up += lost
-                return True
+        accepted = self._options.get("accept_loss", self._policy.accept_loss)
+        if doubted := find_unaccepted(refusal.doubted, accepted):
+            self._options["accept_loss"] = (*accepted, *map(escape_data_name, doubted))
+            (self._gives_up if refusal.reason == Reason.LAST_COPY else self._risks).extend(doubted)
+            return True
         return False
 
 

@@ -15,7 +15,7 @@ from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
 from .._model.policy import PRUNE_WINDOW, AbsenceEvidence, Policy, format_minutes
 from .._model.reasons import Reason
-from .._rules.base import Rules
+from .._rules.base import Rules, refuse_prune_for
 from .absence import count_polls_to_wait
 from .other_membership import is_in_database, why_disconnect_is_unsafe
 from .protection import is_protected
@@ -349,7 +349,7 @@ def _refuse_if_cluster_state_forbids_prune(
         return unidentified
     unsteady = rules.why_member_may_not_be_removed(name, observation)
     if unsteady:
-        return _refuse_prune(name, unsteady.code, unsteady.cause)
+        return refuse_prune_for(name, unsteady)
     if name not in observation.responding_or_linked_nodes:
         # For a member table, the rules have already checked that a majority of voters is running and agrees.
         return None if rules.keeps_table else _refuse_without_majority(name, discovery, observation)

@@ -81,6 +81,7 @@ def override_to_result(override: Override) -> OverrideResult:
         "reason": override.reason.value,
         "nodes": list(override.nodes),
         "gives_up": list(override.gives_up),
+        "risks": list(override.risks),
         "variables": json.dumps(override.variables),
     }
 

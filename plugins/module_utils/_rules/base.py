@@ -16,10 +16,8 @@ The planner and the executor use the rules like this::
     rules.predict_observation(plan, observation)                      # the members' links after the plan
 """
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
-from fnmatch import fnmatchcase
 from typing import ClassVar
 
 from .._model.findings import Refusal
@@ -36,16 +34,6 @@ LINK_ONLY_CALLS = frozenset(CALLS)
 """The calls that a driver can perform using links alone."""
 
 
-def is_data_loss_accepted(data_name: str, accept_loss: Iterable[str]) -> bool:
-    """Return True if the name of a piece of data matches a pattern in ``policy.accept_loss``."""
-    return any(fnmatchcase(data_name, pattern) for pattern in accept_loss)
-
-
-def escape_data_name(data_name: str) -> str:
-    """Return the entry of ``policy.accept_loss`` for only this data, which also survives Ansible's templating."""
-    return re.sub(r"[*?\[{\r\n]", r"[\g<0>]", data_name)
-
-
 def unresponsive_member_message(view: View) -> str:
     """Return the message that no member is disconnected because a member's clustering process is busy or hung."""
     return f"{view.busy} on {view.observer} is busy or hung. No member is disconnected until it responds"
@@ -56,24 +44,6 @@ def describe_wait_for_silent_members(observation: Observation) -> str:
     return (
         f"waits for {abbreviate_names(observation.silent_members)}, to which the members are still linked but get no "
         "reply. This clears when they get a reply, or drop the link after their tick time"
-    )
-
-
-def why_removal_would_lose_data(only: Iterable[str], accept_loss: Iterable[str], advice: str = "") -> Refusal | None:
-    """Return an obstacle if removing a member would lose data that ``policy.accept_loss`` does not cover.
-
-    :param only: the names of the data that would be lost with this member.
-    :param advice: a sentence on another way to keep the data.
-    """
-    lost = [what for what in only if not is_data_loss_accepted(what, accept_loss)]
-    if not lost:
-        return None
-    return Refusal(
-        "removing the member would lose data: the other members hold no replica, or too few, of "
-        f"{abbreviate_names(lost)}. To keep the data, bring the member back with its disk, or move the data if it "
-        f"runs. {f'{advice}. ' if advice else ''}To give the data up, name it in policy.accept_loss for one run "
-        "(converge_policy_override)",
-        Reason.LAST_COPY,
     )
 
 
@@ -115,10 +85,9 @@ class Rules:
         """Return these rules with the options of another policy."""
         return replace(self, **{key: getattr(policy, key) for key in ("accept_loss", "drain") if hasattr(self, key)})
 
-    def find_data_to_give_up(self, name: str, observation: Observation) -> Sequence[str]:
-        """Return the data that only this member has, unless no run should offer to give it up."""
-        entry = observation.member_table.by_name.get(name) if observation.member_table else None
-        return entry.sole_replicas if entry else ()
+    def find_dependent_members(self, name: str, observation: Observation) -> Sequence[str]:
+        """Return the members that exist only for this member's sake, such as the replicas of a primary."""
+        return ()
 
     def request_check(self, observation: Observation) -> Callable[[str], bool]:
         """Return ``is_timed_out_change_over`` for this observation, as the stored state needs it."""
@@ -250,7 +219,11 @@ def refuse_connect(node: str, reason: Reason, detail: str) -> Action:
 
 
 def refuse_connect_for(node: str, refusal: Refusal) -> Action:
-    return refuse_connect(node, refusal.code, refusal.cause)
+    return Action(REFUSE, node, refusal.code, refused=CONNECT, detail=refusal.cause, doubted=refusal.doubted)
+
+
+def refuse_prune_for(node: str, refusal: Refusal) -> Action:
+    return refuse_connect_for(node, refusal)._replace(refused=PRUNE)
 
 
 def _pick_one_member_per_connected_group(observers: Sequence[str], observation: Observation) -> Sequence[str]:

@@ -7,7 +7,6 @@ A member counts as running only if it has just responded. An unreachable member 
 because the other members may still reach it.
 """
 
-import json
 import shlex
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import replace
@@ -22,10 +21,9 @@ from .._model.observation import Observation
 from .._model.policy import Policy
 from .._model.readiness import FORCE, MAJORITY, ReplicaGroup, ReplicationState, StopRisk
 from .._model.reasons import Reason
-from .base import escape_data_name, is_data_loss_accepted
+from .doubts import Doubt, describe_doubts, find_unaccepted
 
 _MAX_ROLES_SHOWN = 3
-_MAX_LOSSES_LISTED = 20
 _NEVER_SAFE = (
     f"With so few members or replicas, every stop causes an outage. Add members or replicas, or set {FORCE} to "
     "accept the outage"
@@ -109,7 +107,7 @@ class StopRules:
             )
         obstacles = list(self._refuse_while_others_are_in_maintenance(names))
         running = frozenset(name for name in names if not self.is_down(name))
-        starts = [self._apply_accept_loss(one) for one in self._readiness.start_risks if one.member in names]
+        starts = self._apply_accept_loss(one for one in self._readiness.start_risks if one.member in names)
         obstacles += [risk.refusal for risk in starts if risk.refusal]
         if not running:
             return StopDecision(tuple(obstacles))
@@ -127,7 +125,7 @@ class StopRules:
             *self._joint_risks(running),
             *self._unchecked_system_risks(running),
         ]
-        risks = [self._apply_accept_loss(risk) for risk in risks]
+        risks = self._apply_accept_loss(risks)
         obstacles += [risk.refusal for risk in risks if risk.refusal]
         warnings = (*self._stop_warnings(running, at_risk), *(risk.cause for risk in risks if not risk.refusal))
         return StopDecision(tuple(dict.fromkeys(obstacles)), warnings)
@@ -158,7 +156,7 @@ class StopRules:
     def why_member_can_never_stop(self, name: str) -> str:
         """Return why a running member's own settings or data refuse its stop until a person acts, if they do."""
         risks = (*(one for one in self._readiness.risks if one.member == name), *self._unchecked_system_risks({name}))
-        lasting = (self._apply_accept_loss(one) for one in risks if one.is_lasting)
+        lasting = self._apply_accept_loss(one for one in risks if one.is_lasting)
         return next((one.cause for one in lasting if one.refusal), "")
 
     def why_member_has_not_recovered(self, name: str) -> str:
@@ -174,6 +172,8 @@ class StopRules:
         if entry.state != RUNS:
             cause = self._readiness.cut_off_causes.get(name)
             return cause or "the member responds, but has not caught up with the other members"
+        if entry.peer_problem:
+            return entry.peer_problem
         if name in self._readiness.drained:
             return "the member is still drained"
         behind = [
@@ -186,26 +186,30 @@ class StopRules:
             return table.blocker.cause
         return self._readiness.problem or self._readiness.lag_causes.get(name) or lagging
 
-    def _apply_accept_loss(self, risk: StopRisk) -> StopRisk:
-        """Return the risk as a warning if ``policy.accept_loss`` covers it, and otherwise as a refusal with advice."""
-        if risk.loses_majority:
-            if MAJORITY not in self._policy.accept_loss:  # a pattern such as * is about data only
-                advice = _ACCEPT_CRASH if self._table and self._table.is_self_managed else _ACCEPT_MAJORITY
-                return replace(risk, cause=f"{risk.cause}. {advice}")
-            if self._policy.min_tolerance:
-                detail = f"{risk.cause}. To accept this outage, also set policy.min_tolerance to 0"
-                return replace(risk, cause=detail, code=Reason.MIN_TOLERANCE)
-            return replace(risk, cause=f"{risk.cause}. policy.accept_loss accepts this outage", code=Code.STOP_RISK)
-        lost = [name for name in risk.loses if not is_data_loss_accepted(name, self._policy.accept_loss)]
-        if not lost:
-            return risk
-        entries = [escape_data_name(name) for name in lost]
-        if len(lost) > _MAX_LOSSES_LISTED:
-            entries = sorted({f"{name.partition(':')[0]}:*" for name in lost})
-        variables = json.dumps({"topology_policy": {"accept_loss": [*self._policy.accept_loss, *entries]}})
-        once = f"or run once, for this topology only, with -e {shlex.quote(variables)}"
-        advice = f"add {abbreviate_names(lost)} to policy.accept_loss, {once}"
-        return replace(risk, cause=f"{risk.cause}. To accept that, {advice}", code=Reason.LAST_COPY)
+    def _apply_accept_loss(self, risks: Iterable[StopRisk]) -> list[StopRisk]:
+        """Turn the risks that ``policy.accept_loss`` does not cover into refusals. All doubts share one refusal."""
+        accepted = self._policy.accept_loss
+        risks = [self._apply_accepted_outage(one) if one.loses_majority else one for one in risks]
+        doubted = [one for one in risks if find_unaccepted(one.loses, accepted)]
+        if not doubted:
+            return risks
+        cause = describe_doubts((Doubt(one.cause, one.loses) for one in doubted), accepted, self._all_doubts)
+        return [*(one for one in risks if one not in doubted), StopRisk.of(doubted[0].member, cause, Reason.LAST_COPY)]
+
+    @cached_property
+    def _all_doubts(self) -> list[Doubt]:
+        risks = (*self._readiness.risks, *self._unchecked_system_risks(self.members))
+        return [Doubt(one.cause, one.loses) for one in risks]
+
+    def _apply_accepted_outage(self, risk: StopRisk) -> StopRisk:
+        """Return the loss of a majority as a warning if the policy accepts it, and otherwise with advice."""
+        if MAJORITY not in self._policy.accept_loss:  # a pattern such as * is about data only
+            advice = _ACCEPT_CRASH if self._table and self._table.is_self_managed else _ACCEPT_MAJORITY
+            return replace(risk, cause=f"{risk.cause}. {advice}")
+        if self._policy.min_tolerance:
+            detail = f"{risk.cause}. To accept this outage, also set policy.min_tolerance to 0"
+            return replace(risk, cause=detail, code=Reason.MIN_TOLERANCE)
+        return replace(risk, cause=f"{risk.cause}. policy.accept_loss accepts this outage", code=Code.STOP_RISK)
 
     def _unchecked_system_risks(self, names: Set[str]) -> Iterator[StopRisk]:
         """Yield a risk for each node of a mesh that runs a data system. It is a refusal if data can be lost."""
@@ -277,7 +281,8 @@ class StopRules:
         voters = {entry.name for entry in table.voters}
         if table.blocker or table.fails_over or not table.has_votes or not names & voters:
             return
-        staying = {entry.name for entry in table.running_voters} - names
+        # A voter that its peers cannot reach votes only through the links that it opens, so two of them have no link.
+        staying = {entry.name for entry in table.running_voters if not entry.peer_problem} - names
         tolerance = table.count_spare_voters(staying)
         failed = voters - staying - names
         cause = f"Down or behind: {abbreviate_names(failed)}" if failed else ""

@@ -89,6 +89,7 @@ def _describe_purpose(override: OverrideResult, result: TopologyResult) -> str:
         return f"go back to this older node list of {result.topology}{effect}, in a copy that has this list"
     step = f"remove {nodes} from" if is_removal else f"add {nodes} to"
     loss = f" and LOSE {abbreviate_names(override['gives_up'])}" if override["gives_up"] else ""
+    loss += f" and accept the RISK {abbreviate_names(override['risks'])}" if override["risks"] else ""
     switches = {}
     with suppress(ValueError):  # masking may have changed the text
         switches = json.loads(override["variables"]).get("converge_driver_override", {})

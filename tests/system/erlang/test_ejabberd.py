@@ -197,10 +197,15 @@ def test_dead_member_with_the_only_replica_of_a_table_is_kept(three_members: lis
     assert outcome(converge_to(three_members)) == (True, True, {})
 
 
-def test_live_member_with_the_only_replica_of_a_table_is_kept(three_members: list[Ejabberd]) -> None:
+def test_live_member_with_the_only_replica_of_a_table_is_kept(three_members: list[Ejabberd], tmp_path: Path) -> None:
     *staying, stray = three_members
     assert stray.beam.eval("mnesia:create_table(archive, [{disc_copies, [node()]}])") == "{atomic,ok}"
     stray.beam.eval("mnesia:dirty_write({archive, 1, 2})")
+    chat = topology([node.name for node in three_members], stray.port, **DRIVER)
+    stops = (
+        maintain_once(chat, tmp_path, MaintenanceRequest(one.name, True, check_mode=True)) for one in three_members
+    )
+    assert ["table:archive will be unavailable" in str(one["warnings"]) for one in stops] == [False, False, True]
     result = converge_to(staying, {"prune_live": True})
     assert outcome(result) == (False, False, {stray.name: "last_copy"})
     assert any("too few, of table:archive" in warning for warning in result["warnings"])

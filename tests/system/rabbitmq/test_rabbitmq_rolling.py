@@ -64,6 +64,10 @@ def brokers(rabbits: Rabbits, tmp_path: Path) -> Iterator[Brokers]:
 def test_member_may_not_stop_while_another_member_is_lagging_drained_or_dead(brokers: Brokers) -> None:
     first, second, third = brokers.nodes
     brokers.wait_until_all_may_stop()
+    pods = params(brokers.nodes)
+    pods["config"]["nodes"][0]["attributes"] = {"pod_name": "mq-0"}
+    stops = run_once(parse_topology(pods), inspects=True)["ok_to_stop"]
+    assert ["under its pod's address" in str(stops[one.name]) for one in (first, second)] == [True, False]
 
     third.eval(f"sys:suspend({_RA_NAME})")
     third.suspend_streams()
@@ -105,7 +109,7 @@ def check_old_release_needs_the_dropped_messages_accepted(nodes: list[Rabbit], m
     assert (refused["changed"], [one["reason"] for one in refused["reasons"]]) == (False, ["last_copy"])
     assert Brokers(nodes, memory).obstacles().keys() == {first.name}
     printed = Brokers(nodes, memory).maintain(first, True, wait=0)["reasons"][0]["detail"].partition(" -e ")[2]
-    policy = json.loads(*shlex.split(printed))["topology_policy"]
+    policy = json.loads(*shlex.split(printed))["converge_policy_override"]
     assert policy == {"accept_loss": ["incoming://local"]}
     early = Brokers(nodes, memory).maintain(second, True, wait=0, later=[third.name, first.name])
     assert (early["changed"], early["msg"].endswith(f"rolling_skip={first.name}")) == (False, True), early

@@ -25,7 +25,7 @@ from tests.harness.redis_cluster import (
     cheap_drain,
     keys_in_slots,
     messages,
-    printed_override,
+    offered_override,
 )
 from tests.harness.redis_migration import (
     FIRST_BATCH,
@@ -150,7 +150,7 @@ def test_receiver_without_maxmemory_becomes_the_fullest_only_if_that_risk_is_acc
     cluster[1].configure(maxmemory=0)
     assert cluster.check(cluster, LIVE)["verdict"] == "whole"
     refused = cluster.heal(cluster[1:], LIVE)
-    override = printed_override(messages(refused))
+    override = offered_override(refused)
     assert (refused["changed"], override) == (False, {"accept_loss": [f"maxmemory:{cluster[1].name}"]})
     result = cluster.heal(cluster[1:], {**LIVE, **override})
     assert (result["verdict"], cluster.missing()) == ("whole", []), messages(result)

@@ -28,7 +28,7 @@ from tests.harness.redis_cluster import (
     has_atomic_migration,
     keys_in_slots,
     messages,
-    printed_override,
+    offered_override,
     redis_cluster,
     server_version,
     wait_healthy,
@@ -180,7 +180,7 @@ def test_keys_move_over_the_plain_port_if_only_clients_use_tls(tmp_path: Path, a
         if account == "limited":
             use_account_without(cluster, "config|get", "acl|users")
             refused = cluster.heal(nodes[1:], LIVE, tls=tls, timeout=5)
-            policy |= printed_override(messages(refused))
+            policy |= offered_override(refused)
             kinds = {one.partition(":")[0] for one in policy["accept_loss"]}
             assert (refused["changed"], kinds) == (False, {"key_size", "acl_users"})
         result = cluster.heal(nodes[1:], policy, tls=tls, timeout=5)

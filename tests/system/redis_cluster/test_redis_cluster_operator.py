@@ -5,6 +5,7 @@
 
 import json
 import re
+import shlex
 import subprocess
 from functools import partial
 from pathlib import Path
@@ -16,6 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.requ
     ClusterBefore,
     MaintenanceRequest,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.docs.code_blocks import files, guide
@@ -162,6 +164,32 @@ def test_terminating_primary_with_the_only_copy_is_drained_as_the_warning_says()
         assert leaving.slots == [], messages(result)
         leaving.kill()
         assert cluster.missing() == []
+
+
+def test_one_printed_command_removes_a_whole_shard(ansible: Ansible) -> None:
+    with cheap_drain(replicas=1) as cluster:
+        shard = [cluster[0], *(one for one in cluster if one.primary_id == cluster[0].id)]
+        arguments = "-i", "app.cluster.yml", "selfheal.cluster.converge"
+        write_cluster_file(ansible, cluster.topology(cluster, {}))
+        ansible.playbook(*arguments).ok()
+        write_cluster_file(ansible, cluster.topology([one for one in cluster if one not in shard], {}))
+        (command,) = re.findall("To remove .* run: ansible-playbook (.*)", ansible.playbook(*arguments).output)
+        with Writer(cluster) as writer:
+            ansible.playbook(*shlex.split(command)).ok()
+        assert (len(shard), len(cluster[1].lines()), writer.lost()) == (2, 4, [])
+
+
+def test_node_stops_only_after_its_backup(tmp_path: Path) -> None:
+    with redis_cluster() as cluster:
+        source, cli = cluster[3], server_program().replace("server", "cli")
+        source.configure(**{"repl-diskless-sync": "yes", "repl-diskless-sync-delay": 5})
+        with subprocess.Popen([cli, "-h", source.address, "-p", str(source.port), "--rdb", tmp_path / "dump"]):
+            wait_until(lambda: "state=wait" in str(source.call("INFO", "replication")), PATIENCE, "the backup")
+            with pytest.raises(RoundError, match="is sending a full copy"):
+                maintenance(cluster, source, True, wait=0)
+            assert not maintenance(cluster, source, True).get("failed")
+            source.kill()
+        assert (tmp_path / "dump").read_bytes().startswith((b"REDIS", b"VALKEY"))
 
 
 def test_cluster_survives_the_loss_of_a_host_after_a_rolling_restart(ansible: Ansible) -> None:

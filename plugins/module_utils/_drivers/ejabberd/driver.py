@@ -9,8 +9,10 @@ The driver connects to them as a hidden node over the Erlang distribution protoc
 from collections.abc import Sequence
 
 from ..._model.nodes import Node
+from ..._model.observation import Observation
 from ..._model.options import Topology
 from ..._model.plan import PRUNE, Stage
+from ..._model.readiness import ReplicaGroup, ReplicationState
 from ..._rules.links.joins_alone import SingleNodeJoinRules
 from ..base import OutcomeCallback
 from ..common.beam.driver import BeamDriver
@@ -34,6 +36,24 @@ class EjabberdDriver(BeamDriver):
     @property
     def tests_paths(self) -> bool:
         return True
+
+    async def read_readiness(self, observation: Observation) -> ReplicationState:
+        """Report the tables that not every member holds. A stop keeps their records, so it gets only a warning."""
+        holders: dict[str, set[str]] = {}
+        for owner, table in (pair for view in observation.views.values() for pair in view.partly_replicated):
+            holders.setdefault(table, set()).add(owner)
+        return ReplicationState(
+            tuple(
+                ReplicaGroup(
+                    table,
+                    frozenset(names),
+                    frozenset(names & observation.views.keys()),
+                    needs_majority=False,
+                    is_optional=True,
+                )
+                for table, names in sorted(holders.items())
+            )
+        )
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:

@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 from collections.abc import Callable, Mapping, Sequence, Set
 from dataclasses import replace
+from itertools import compress
 
 from ..._io.net import resolve_hosts
 from ..._model.errors import UnreachableError
@@ -22,6 +23,7 @@ from ..._model.reasons import Operation, Reason
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import Member, PortsAndHostsForMatching
 from ..common.peer_links import PeerLinks
+from ..common.stop_risks import find_pod_address_risk, risk_of_running_copy
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
 from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
@@ -297,11 +299,21 @@ class EtcdDriver(TableDriver[MemberStatus]):
         loss = block_after_data_loss(table)
         return ReplicationState(
             active=frozenset({table.leader} if table.leader and choose_next_leader(table) else ()),
-            risks=self._stop_risks,
+            risks=(*self._stop_risks, *await self._find_member_risks(table)),
             start_risks=tuple(
                 StopRisk.of(name, loss.cause, Reason.NEW_CLUSTER) for name in observation.unreachable if loss
             ),
         )
+
+    async def _find_member_risks(self, table: MemberTable) -> list[StopRisk]:
+        nodes = {name: node for name, (node, _status) in self._responding.items()}
+        sending = await asyncio.gather(*map(self._etcd.is_sending_snapshot, nodes.values()))
+        risks = list(map(risk_of_running_copy, compress(nodes, sending)))
+        remedy = "Give it a DNS name as its peer URL, or set driver_config.update_peer_urls: true"
+        for entry in table.entries if not self._layout.config["update_peer_urls"] else ():
+            if entry.name in self.desired:
+                risks += find_pod_address_risk(self.desired[entry.name], entry.hosts, remedy)
+        return risks
 
     async def read_process(self, member: str) -> ServerProcess:
         if member not in self._responding:

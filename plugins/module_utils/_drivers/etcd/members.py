@@ -25,6 +25,8 @@ from .replies import Alarm, MemberStatus, Status, id_to_decimal, parse_alarms, p
 from .settings import QUOTA, MemberSettings, parse_command_line, parse_quota, parse_quota_metric
 
 _START_TIME = re.compile(r"^process_start_time_seconds (\S{1,32})$", re.MULTILINE)
+_SNAPSHOT_CALLS = re.compile(r'^grpc_server_(started|handled)_total\{.*method="Snapshot".*\} (\d{1,9})$', re.MULTILINE)
+_SNAPSHOT_SENDS = re.compile(r"^etcd_network_snapshot_send_inflights_total\{.*\} [1-9]", re.MULTILINE)
 _POLL_SECONDS = 0.25
 _NO_BACKEND = (502, 503, 504)
 """The HTTP statuses of a reverse proxy whose server does not run."""
@@ -138,6 +140,12 @@ class EtcdMembers:
     async def read_start_time(self, node: Node) -> str | None:
         """Return when a member's process started, or None if its metrics cannot be read."""
         return _parse_start_time(await self._try_read_metrics(self.gateway_for_node(node))) or None
+
+    async def is_sending_snapshot(self, node: Node) -> bool:
+        """Return True if a member's metrics show that it streams a snapshot to a client or to another member."""
+        metrics = await self._try_read_metrics(self.gateway_for_node(node)) or ""
+        calls = sum(int(count) * (1 if step == "started" else -1) for step, count in _SNAPSHOT_CALLS.findall(metrics))
+        return calls > 0 or bool(_SNAPSHOT_SENDS.search(metrics))
 
     async def detect_separate_grpc_port(self, node: Node, member: Member) -> GrpcAndHttpPorts | None:
         """Return a member's gRPC port and HTTP port, if its advertised client port serves only gRPC."""

@@ -25,6 +25,7 @@ from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.beam.paths import find_broken_paths
 from ..common.member_lists import Member, MemberReport
+from ..common.stop_risks import find_pod_address_risk
 from ..table_driver import BaseTableDriver, ClusterReading, MembershipChange
 from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
@@ -139,7 +140,11 @@ class RabbitDriver(BaseTableDriver[RabbitReport]):
         return await super().observe(desired, in_scope)
 
     async def read_readiness(self, observation: Observation) -> ReplicationState:
-        return await read_readiness(self._beam, observation)
+        readiness = await read_readiness(self._beam, observation)
+        remedy = "Use a StatefulSet, and host names in the nodes' names"
+        nodes = (node for name, node in self.desired.items() if name in observation.views)
+        risks = (risk for node in nodes for risk in find_pod_address_risk(node, [node.name.partition("@")[2]], remedy))
+        return replace(readiness, risks=(*readiness.risks, *risks))
 
     async def read_process(self, member: str) -> ServerProcess:
         version = self.table.details[member].version if self.table and member in self.table.details else None

@@ -7,7 +7,7 @@ A node loses its contents when it joins, so the driver reports which nodes may j
 cluster keeps its quorum and loses no data.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -18,7 +18,8 @@ from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
-from ..._rules.base import is_data_loss_accepted, refuse_connect, refuse_connect_for, why_removal_would_lose_data
+from ..._rules.base import refuse_connect, refuse_connect_for
+from ..._rules.doubts import Doubt, is_data_loss_accepted, refuse_doubts, why_removal_would_lose_data
 from ..._rules.tables.voting import VotingRules, choose_request_target
 
 
@@ -84,10 +85,6 @@ class RabbitRules(VotingRules):
             name, observation
         )
 
-    def find_data_to_give_up(self, name: str, observation: Observation) -> Sequence[str]:
-        passwords = observation.member_table.driver_data.passwords if observation.member_table else {}
-        return (*super().find_data_to_give_up(name, observation), *passwords.get(name, ()))
-
     def accepts_data_loss(self, name: str) -> bool:
         """Return True if the policy accepts the loss of this data, such as ``queue:shop/orders``."""
         return is_data_loss_accepted(name, self.accept_loss)
@@ -121,12 +118,10 @@ class RabbitRules(VotingRules):
         """Return an obstacle if removing this member, or resetting this node for its join, would lose data."""
         table = observation.member_table
         passwords = table.driver_data.passwords.get(name, ()) if table else ()
-        if lost := [one for one in passwords if not self.accepts_data_loss(one)]:
-            return Refusal(
-                f"joining would replace {abbreviate_names(lost)} with the cluster's, which may differ. Salted hashes "
-                "cannot be compared. If the cluster's passwords are the right ones, name these in policy.accept_loss",
-                Reason.LAST_COPY,
-            )
+        cause = f"joining would replace {abbreviate_names(passwords)} with the cluster's, which may differ"
+        doubt = Doubt(f"{cause}. Salted hashes cannot be compared", passwords)
+        if refusal := refuse_doubts([doubt], self.accept_loss, Reason.LAST_COPY):
+            return refusal
         if not table or name not in table.by_name:
             return None
         advice = table.driver_data.to_copy.get(name, "")

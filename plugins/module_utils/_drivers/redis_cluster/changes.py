@@ -17,7 +17,7 @@ from ..._model.errors import UnreachableError
 from ..._model.member_table import MemberTable, quorum_size
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Unknown
-from ..._rules.base import is_data_loss_accepted
+from ..._rules.doubts import is_data_loss_accepted
 from ..common.polling import poll_until
 from .connection import BUS_OFFSET, GOSSIP, Command, CommandRefusedError, NodeConnection
 from .functions import copy_function_libraries

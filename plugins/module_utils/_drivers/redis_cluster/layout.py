@@ -9,7 +9,8 @@ from functools import cached_property
 
 from ..._model.member_table import MemberTable
 from ..._model.results import ShardResult
-from .proofs import doubt_failover, refuse_doubts
+from ..._rules.doubts import describe_doubts
+from .proofs import doubt_failover
 from .replies import COPYING
 from .server import MemoryLimit, Server, describe_missing_users, shard_memory_limit, why_replica_cannot_take_over
 from .shards import Migration, ShardMember, slot_count, slot_ranges
@@ -110,8 +111,7 @@ class Layout:
     def why_heir_is_unfit(self, name: str) -> str:
         """Return why a failover from a running primary to this replica could lock out clients or lose data."""
         pair = self.servers[name], self.servers[str(self.members[name].primary)]
-        refusal = refuse_doubts(doubt_failover(*pair), self.accept_loss)
-        return describe_missing_users(*pair) or (refusal.cause if refusal else "")
+        return describe_missing_users(*pair) or describe_doubts(doubt_failover(*pair), self.accept_loss)
 
     def find_peer_with_newer_address(self, name: str) -> str | None:
         """Return a peer of a running member that gives clients an address at which no peer knows the member.

@@ -10,11 +10,13 @@ from functools import partial
 from ..._model.member_table import MemberTable
 from ..._model.readiness import ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
+from ..._rules.doubts import Doubt
+from ..common.stop_risks import risk_of_running_copy
 from .divided_slots import describe_stray_keys
 from .health import describe_link_fault, describe_open_slots
 from .layout import Layout, get_layout
 from .misdirected import find_misdirected_replicas, why_reconnect_would_lose_keys
-from .proofs import Doubt, doubt_failover, doubt_min_replicas, doubt_stray_keys, why_failover_must_wait
+from .proofs import doubt_failover, doubt_min_replicas, doubt_stray_keys, why_failover_must_wait
 from .replies import BEHIND
 from .server import describe_missing_users
 from .shards import describe_slots
@@ -38,13 +40,14 @@ def build_maintenance_readiness(table: MemberTable) -> ReplicationState:
         risk for name in sorted(owners) for find in (_primary_risks, _replica_risks) for risk in find(layout, name)
     ]
     replicas = [name for owner in owners for name in running.intersection(layout.replicas_of_primary(owner))]
+    senders = [name for name, server in layout.servers.items() if server.report.sends_full_copy]
     return ReplicationState(
         groups,
         active=owners,
         problem=problem,
         problem_reason=Reason.CHANGING if describe_open_slots(layout) else Reason.NO_ANSWER,
         lag_causes={name: describe_link_fault(layout, name) for name in replicas},
-        risks=(*risks, *_misdirection_risks(layout)),
+        risks=(*risks, *_misdirection_risks(layout), *map(risk_of_running_copy, senders)),
         start_risks=tuple(risk for name in layout.slot_counts_by_primary for risk in _start_risks(layout, name)),
         joint_risks=partial(_joint_risks, layout, owners),
     )
@@ -149,5 +152,4 @@ def _rewrite_risks(layout: Layout, name: str, heir: str) -> Iterator[StopRisk]:
 
 
 def _unproven_risks(name: str, doubts: Iterator[Doubt]) -> Iterator[StopRisk]:
-    if causes := {one.name: one.cause for one in doubts}:
-        yield StopRisk.of(name, ". ".join(causes.values()), loses=tuple(causes))
+    return (StopRisk.of(name, one.cause, loses=one.names) for one in doubts)

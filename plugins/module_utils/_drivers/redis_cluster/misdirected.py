@@ -8,12 +8,12 @@ repairs both, but the replica then drops any data that the primary lacks. So doe
 primary on the cluster bus.
 """
 
-from collections.abc import Iterator
 from typing import NamedTuple
 
 from ..._model.endpoints import Endpoint
+from ..._rules.doubts import Doubt, describe_doubts, merge_doubts
 from .layout import Layout
-from .proofs import Doubt, refuse_doubts
+from .proofs import doubt_about
 from .replies import UP, ClusterNodesLine, NodeReport, info_number
 from .server import Server, why_data_cannot_be_loaded
 
@@ -81,16 +81,20 @@ def may_have_only_copy(layout: Layout, name: str) -> bool:
 
 def why_reconnect_would_lose_keys(layout: Layout) -> str:
     """Return a message about the replicas that would find their primaries and lose keys, or an empty string."""
-    pairs, orphans = _find_endangered_replicas(layout), refuse_doubts(_doubt_orphans(layout), layout.accept_loss)
-    causes = ([orphans.cause] if orphans else []) + ([_describe_choice(layout, pairs)] if pairs else [])
+    pairs, orphans = (
+        _find_endangered_replicas(layout),
+        describe_doubts(_doubt_orphans(layout).values(), layout.accept_loss),
+    )
+    causes = ([orphans] if orphans else []) + ([_describe_choice(layout, pairs)] if pairs else [])
     return f"not all members are reconnected, because {'. Also, '.join(causes)}" if causes else ""
 
 
-def _doubt_orphans(layout: Layout) -> Iterator[Doubt]:
-    """Yield the replicas that have restarted at an address that no other shard knows, while their primary is down.
+def _doubt_orphans(layout: Layout) -> dict[str, Doubt]:
+    """Return the replicas that have restarted at an address that no other shard knows, while their primary is down.
 
     Once reconnected, such a replica would copy a primary that returns with older data, or be elected with its own.
     """
+    doubts = {}
     for name in layout.cut_off:
         replica, primary = layout.servers[name], str(layout.members[name].primary)
         if primary in layout.may_return and layout.members[primary].slots and _has_never_synced(replica):
@@ -99,14 +103,14 @@ def _doubt_orphans(layout: Layout) -> Iterator[Doubt]:
             place = replica.report.peer_ip, replica.report.own_cluster_nodes_line.port
             is_found = any(line and (line.ip, line.port) == place for line in lines)
             cause = f"replica {name} may have writes that its unresponsive primary {primary} lacks. Start the primary"
-            doubt = Doubt("replica", replica, cause)
-            if _has_data(replica) and not is_found and refuse_doubts([doubt], layout.accept_loss):
-                yield doubt
+            if _has_data(replica) and not is_found:
+                doubts[name] = doubt_about("replica", replica, cause)
+    return doubts
 
 
 def _describe_choice(layout: Layout, pairs: list[tuple[Server, Server]]) -> str:
     """Return how to save both sides, and keep one. A primary is downloaded: SAVE could overwrite a better snapshot."""
-    refusal = refuse_doubts((_doubt_copy(*pair) for pair in pairs), layout.accept_loss)
+    refusal = describe_doubts((_doubt_copy(*pair) for pair in pairs), layout.accept_loss)
     copies = "; ".join(
         f"for {replica.name}, {replica.report.cli.replica_save_advice}; "
         f"for {primary.name}, run {primary.report.cli.save_command}"
@@ -121,7 +125,7 @@ def _describe_choice(layout: Layout, pairs: list[tuple[Server, Server]]) -> str:
         ". To keep the data of one replica of a shard and discard its primary's, wait for three times "
         f"cluster-node-timeout after the last reconnect, and run {takeovers}"
     )
-    return f"{refusal and refusal.cause}{other if takeovers else ''}. Before you choose, copy both sides: {copies}"
+    return f"{refusal}{other if takeovers else ''}. Before you choose, copy both sides: {copies}"
 
 
 def _would_takeover_last(replica: Server, primary: Server) -> bool:
@@ -132,7 +136,7 @@ def _would_takeover_last(replica: Server, primary: Server) -> bool:
 def _doubt_copy(replica: Server, primary: Server) -> Doubt:
     verb = "has" if _is_ahead(replica.report, primary.report) else "may have"
     cause = f"replica {replica.name} {verb} writes that primary {primary.name} lacks, and would lose them in a sync"
-    return Doubt("replica", replica, cause)
+    return doubt_about("replica", replica, cause)
 
 
 def find_members_to_reconnect(layout: Layout) -> list[str]:
@@ -145,7 +149,7 @@ def find_members_to_reconnect(layout: Layout) -> list[str]:
     running, pairs = layout.members.keys() & layout.servers.keys(), _find_endangered_replicas(layout)
     heirs = {primary.name: replica for replica, primary in pairs if _has_lost_writes(primary, replica)}
     apart = {*heirs, *(replica.name for replica, _primary in pairs)}
-    apart.update(doubt.server.name for doubt in _doubt_orphans(layout))
+    apart.update(name for name, doubt in _doubt_orphans(layout).items() if merge_doubts([doubt], layout.accept_loss))
     left_out = {name for name in running if apart & {name, *_follow_primaries(layout, name)}}
     left_out -= {one.name for one in heirs.values()}
     others = sorted(running - left_out)
@@ -259,7 +263,7 @@ def _may_drop_copy(layout: Layout, replica: Server, primary: Server) -> bool:
         return True
     owners = [layout.servers[name] for name in layout.slot_counts_by_primary if name in layout.servers]
     has_proof = any(_has_all_writes(one.report, replica.report) for one in (primary, *owners))
-    return has_proof or not refuse_doubts([_doubt_copy(replica, primary)], layout.accept_loss)
+    return has_proof or not merge_doubts([_doubt_copy(replica, primary)], layout.accept_loss)
 
 
 def _is_ahead(replica: NodeReport, primary: NodeReport) -> bool:

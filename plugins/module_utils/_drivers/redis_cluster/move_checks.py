@@ -8,15 +8,18 @@ from collections.abc import Sequence
 
 from ..._model.findings import Refusal
 from ..._model.reasons import Reason
+from ..._rules.doubts import refuse_doubts
 from .divided_slots import describe_divided_slots
 from .layout import Layout
 from .placement import SlotMove
-from .proofs import doubt_memory, doubt_move, refuse_doubts
+from .proofs import doubt_memory, doubt_move
 from .server import describe_missing_users, why_data_cannot_be_loaded
 from .shards import slot_count
 
 
-def why_slots_may_not_move(layout: Layout, moves: Sequence[SlotMove], new_replicas: int = 0) -> Refusal | None:
+def why_slots_may_not_move(
+    layout: Layout, moves: Sequence[SlotMove], accept_loss: Sequence[str], new_replicas: int = 0
+) -> Refusal | None:
     """Return why a series of slot migrations would lose keys, lose service or fail.
 
     The keys are taken to be spread evenly over the slots. Each batch is measured again before it moves.
@@ -41,7 +44,7 @@ def why_slots_may_not_move(layout: Layout, moves: Sequence[SlotMove], new_replic
     doubts = [one for pair in pairs for one in doubt_move(*pair, layout.accept_eviction)]
     primaries = [layout.servers[name] for name in layout.slot_counts_by_primary if name in layout.servers]
     doubts += (one for name, size in needed.items() for one in doubt_memory(layout.servers[name], size, primaries))
-    return refuse_doubts(doubts, layout.accept_loss)
+    return refuse_doubts(doubts, accept_loss)
 
 
 def _why_receiver_is_unfit(layout: Layout, move: SlotMove, new_replicas: int) -> Refusal | None:

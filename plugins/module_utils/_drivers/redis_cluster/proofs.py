@@ -3,15 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the proofs that a step lacks. Each has its own name in ``policy.accept_loss``. No I/O."""
 
-import json
 import re
-import shlex
-from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable, Iterator
 
-from ..._model.findings import Refusal
-from ..._model.reasons import Reason
-from ..._rules.base import escape_data_name, is_data_loss_accepted
+from ..._rules.doubts import Doubt
 from .server import Server
 
 _ALLOW_CONFIG = "Allow CONFIG GET (+config|get)"
@@ -20,37 +15,21 @@ _SMALL = 0.25
 """The growth of a process that is taken to fit in its container. Ordinary writes and a snapshot need as much."""
 
 
-class Doubt(NamedTuple):
-    """Why a step may destroy data, and the remedy."""
-
-    kind: str
-    server: Server
-    cause: str
-
-    @property
-    def name(self) -> str:
-        return f"{self.kind}:{self.server.name}"
-
-
-def refuse_doubts(doubts: Iterable[Doubt], accept_loss: Sequence[str]) -> Refusal | None:
-    """Return one refusal for all doubts that the user has not accepted, or None if there are none."""
-    causes = {one.name: one.cause for one in doubts if not is_data_loss_accepted(one.name, accept_loss)}
-    override = json.dumps({"converge_policy_override": {"accept_loss": [*accept_loss, *map(escape_data_name, causes)]}})
-    advice = f"run converge once, for this topology only, with -e {shlex.quote(override)}"
-    return Refusal(f"{'. '.join(causes.values())}. To accept that risk, {advice}", Reason.DATA) if causes else None
+def doubt_about(kind: str, server: Server, cause: str) -> Doubt:
+    return Doubt(cause, (f"{kind}:{server.name}",))
 
 
 def doubt_failover(heir: Server, primary: Server) -> Iterator[Doubt]:
     yield from _doubt_users(heir, primary)
     if _needs_unfinished_log(heir, primary) and _has_failed_first_rewrite(heir):
         cause = f"{heir.name} has failed to create its append-only file, so a crash after a failover could lose writes"
-        yield Doubt("persistence", heir, f"{cause}. Check its log and its disk. It retries by itself")
+        yield doubt_about("persistence", heir, f"{cause}. Check its log and its disk. It retries by itself")
     elif _may_save_less(heir, primary):
         cause = f"{heir.name} saves less to disk than {primary.name}, so a crash after a failover could lose the shard"
         remedy = f"Give {heir.name} the same appendonly, appendfsync and save"
         if heir.report.settings is None or primary.report.settings is None:
             cause, remedy = f"it is unknown whether {cause}", _ALLOW_CONFIG
-        yield Doubt("persistence", heir, f"{cause}. {remedy}")
+        yield doubt_about("persistence", heir, f"{cause}. {remedy}")
     if heir.is_valkey:
         yield from doubt_stray_keys(primary)
 
@@ -61,7 +40,7 @@ def doubt_move(source: Server, target: Server, accept_eviction: bool) -> Iterato
         yield from doubt_stray_keys(target)
     for server in (one for one in (source, target) if source.report.keys and one.report.settings is None):
         cause = f"the settings of {server.name} that limit the size of a moving key cannot be read. {_ALLOW_CONFIG}"
-        yield Doubt("key_size", server, cause)
+        yield doubt_about("key_size", server, cause)
 
 
 def doubt_memory(target: Server, needed: int, primaries: Iterable[Server]) -> Iterator[Doubt]:
@@ -73,19 +52,19 @@ def doubt_memory(target: Server, needed: int, primaries: Iterable[Server]) -> It
             f"{target.name} would get about {needed:,} more bytes, and hold more than any primary does now. It has no "
             "maxmemory, so it could be killed for lack of memory, and lose the moved keys"
         )
-        yield Doubt("maxmemory", target, f"{cause}. Set maxmemory below the limit of its host or container")
+        yield doubt_about("maxmemory", target, f"{cause}. Set maxmemory below the limit of its host or container")
 
 
 def doubt_stray_keys(primary: Server) -> Iterator[Doubt]:
     if why := primary.report.why_keys_are_unchecked:
         cause = f"{primary.name} could not be checked for keys in the slots of other primaries, which could be lost"
-        yield Doubt("stray_keys", primary, f"{cause}: {why}")
+        yield doubt_about("stray_keys", primary, f"{cause}: {why}")
 
 
 def doubt_min_replicas(primary: Server) -> Iterator[Doubt]:
     if primary.min_replicas and primary.report.settings is None:
         cause = f"{primary.name} could refuse writes (NOREPLICAS), because its min-replicas-to-write cannot be read"
-        yield Doubt("min_replicas", primary, f"{cause}. {_ALLOW_CONFIG}")
+        yield doubt_about("min_replicas", primary, f"{cause}. {_ALLOW_CONFIG}")
 
 
 def doubt_libraries(node: Server, primary: Server) -> Iterator[Doubt]:
@@ -93,7 +72,7 @@ def doubt_libraries(node: Server, primary: Server) -> Iterator[Doubt]:
     if own is None or not own.items() <= others.items():
         cause = f"as a replica, {node.name} would lose any function library that {primary.name} lacks"
         remedy = f"Load its libraries on all primaries, or run {node.report.cli.admin_command('FUNCTION', 'FLUSH')}"
-        yield Doubt("functions", node, f"{cause}. {'Allow +function|list' if own is None else remedy}")
+        yield doubt_about("functions", node, f"{cause}. {'Allow +function|list' if own is None else remedy}")
 
 
 def why_failover_must_wait(heir: Server, primary: Server) -> str:
@@ -133,4 +112,4 @@ def _save_points(server: Server) -> list[tuple[int, int]]:
 def _doubt_users(successor: Server, server: Server) -> Iterator[Doubt]:
     for one in (one for one in (successor, server) if one.report.users is None):
         cause = f"the ACL users of {one.name} cannot be read, so clients could be locked out"
-        yield Doubt("acl_users", one, f"{cause}. Allow ACL USERS (+acl|users)")
+        yield doubt_about("acl_users", one, f"{cause}. Allow ACL USERS (+acl|users)")

@@ -4,7 +4,6 @@
 """Determines whether each replica has the data of its primary. A link that is up does not prove that."""
 
 import asyncio
-import re
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -23,7 +22,6 @@ _CATCH_UP = 2.0
 _LONGEST_COPY = 3600
 """Seconds after which a replica that has lost its link and is still copying counts as down."""
 _POLL = 0.05
-_REPLICA_LINE = re.compile("slave[0-9]+")
 _REJECTIONS = {
     "errorstat_WRONGPASS": ("rejecting logins (WRONGPASS)", "correct masterauth and masteruser on the replica"),
     "errorstat_NOAUTH": ("rejecting commands without a login (NOAUTH)", "set masterauth on the replica"),
@@ -178,7 +176,6 @@ def _link_state(replica: NodeReport, primary: NodeReport, offset: int) -> str:
         return UP if _share_history(replica, primary) and replica.replication_offset >= offset else BEHIND
     if info_number(replica.info, "master_link_down_since_seconds") > _LONGEST_COPY:
         return DOWN
-    is_sending = any(_REPLICA_LINE.fullmatch(key) and "state=online" not in text for key, text in primary.info.items())
     # Valkey reports a sync in progress even while the primary rejects its login.
     is_receiving = any(info_number(replica.info, key) for key in ("master_sync_read_bytes", "loading", "async_loading"))
-    return COPYING if is_sending or is_receiving else DOWN
+    return COPYING if primary.sends_full_copy or is_receiving else DOWN

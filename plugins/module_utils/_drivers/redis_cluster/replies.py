@@ -176,6 +176,11 @@ class NodeReport(MemberReport):
         return sum(int(count) for text in databases for count in re.findall(",expires=([0-9]+)", text))
 
     @property
+    def sends_full_copy(self) -> bool:
+        """Whether a replica, or a backup by ``redis-cli --rdb``, is waiting for a snapshot or receiving it."""
+        return any(re.fullmatch("slave[0-9]+", key) and "state=online" not in text for key, text in self.info.items())
+
+    @property
     def replication_offset(self) -> int:
         """The position in the replication stream up to which the node has applied the writes, in bytes."""
         return info_number(self.info, "slave_repl_offset") or info_number(self.info, "master_repl_offset")

@@ -11,16 +11,17 @@ member that owns slots is never removed.
 
 import math
 from collections.abc import Iterator, Mapping, Sequence, Set
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from ..._model.findings import Code, Refusal
 from ..._model.member_table import DEAD, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
-from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
+from ..._model.plan import CONNECT, PRUNE, Action
 from ..._model.reasons import BaseOperation, Operation, Reason
-from ..._rules.base import refuse_connect, refuse_connect_for, why_removal_would_lose_data
+from ..._rules.base import refuse_connect, refuse_connect_for, refuse_prune_for
+from ..._rules.doubts import refuse_doubts, why_removal_would_lose_data
 from ..._rules.tables.replaceable import ReplaceableMemberRules
 from .health import advise_promotion, describe_link_fault
 from .layout import Layout, eligible_slot_receivers, empty_primaries, get_layout, spare_nodes
@@ -37,7 +38,7 @@ from .placement import (
     has_too_few_slots,
     plan_successions,
 )
-from .proofs import doubt_libraries, doubt_min_replicas, refuse_doubts, why_failover_must_wait
+from .proofs import doubt_failover, doubt_libraries, doubt_min_replicas, why_failover_must_wait
 from .repairs import (
     choose_member_to_call,
     connect_action,
@@ -50,7 +51,7 @@ from .repairs import (
     why_only_repairs_are_allowed,
 )
 from .replica_swaps import Replicas, why_new_shard_must_wait
-from .server import why_data_cannot_be_loaded
+from .server import describe_missing_users, why_data_cannot_be_loaded
 from .shards import FEWEST_PRIMARIES, ShardMember, describe_slots
 
 _NO_LIST = Refusal("no member returned a member list", Reason.NO_QUORUM)
@@ -143,7 +144,9 @@ class ShardedRules(ReplaceableMemberRules):
         if operation == RedisOperation.FAILOVER:
             leaving = str(action.observer)
             is_heir = _is_running_owner(leaving, table) and shards.members[leaving].heir == name
-            return _why_primary_cannot_hand_over(leaving, shards) if is_heir else refusal_because_shard_changed(name)
+            return (
+                self._why_primary_cannot_hand_over(leaving, shards) if is_heir else refusal_because_shard_changed(name)
+            )
         primary = str(action.observer) if operation == RedisOperation.REPLICATE else name
         if not table.running_member_names >= {name, primary} or shards.members[primary].primary:
             return refusal_because_shard_changed(name)
@@ -156,7 +159,9 @@ class ShardedRules(ReplaceableMemberRules):
             primaries = (name, *shards.slot_counts_by_primary, *empty_primaries(table))
             replicas = {one: shards.listed_replicas(one) for one in primaries}
             moves = all_rebalancing_moves(shards, name, empty_primaries(table))
-            return why_new_shard_must_wait(shards, name, replicas) or why_slots_may_not_move(shards, moves)
+            return why_new_shard_must_wait(shards, name, replicas) or why_slots_may_not_move(
+                shards, moves, self.accept_loss
+            )
         return None
 
     # Additions.
@@ -207,7 +212,7 @@ class ShardedRules(ReplaceableMemberRules):
             pairs = assign_replicas_to_primaries(
                 members, {name: shards.replicas_of_primary(name) for name in primaries}, free, math.inf
             )
-            yield from (_replicate_or_refuse(node, primary, shards) for node, primary in pairs.items())
+            yield from (self._replicate_or_refuse(node, primary, shards) for node, primary in pairs.items())
         elif not shards.uncovered:
             yield from self._plan_replicas_and_slots(table, members, available, discovery.status == COMPLETE)
 
@@ -304,7 +309,7 @@ class ShardedRules(ReplaceableMemberRules):
         for primary, reserved in self._plan_successions(table, free).items() if is_complete else ():
             free = [name for name in free if name not in reserved]
             if not shards.listed_replicas(primary):  # the other reserved nodes are attached after the failover
-                yield _replicate_or_refuse(reserved[0], primary, shards)
+                yield self._replicate_or_refuse(reserved[0], primary, shards)
         may_move = (
             self.replicas is not None
             and is_complete
@@ -323,7 +328,7 @@ class ShardedRules(ReplaceableMemberRules):
         while True:
             for candidates in (free, movable):
                 for node, primary in assign_replicas_to_primaries(members, replicas, candidates, limit).items():
-                    action = _replicate_or_refuse(node, primary, shards)
+                    action = self._replicate_or_refuse(node, primary, shards)
                     yield action
                     if action.kind == CONNECT:
                         replicas = {name: [one for one in names if one != node] for name, names in replicas.items()}
@@ -336,6 +341,13 @@ class ShardedRules(ReplaceableMemberRules):
             replicas[free.pop(min(range(len(free)), key=lambda index: hosts.count(members[free[index]].host)))] = []
         if self.rebalance:
             yield from self._plan_rebalance(table, replicas, min(copying.values(), default=None))
+
+    def _replicate_or_refuse(self, node: str, primary: str, shards: Layout) -> Action:
+        pair = shards.servers[node], shards.servers[primary]
+        obstacle = why_data_cannot_be_loaded(*pair) or refuse_doubts(doubt_libraries(*pair), self.accept_loss)
+        if obstacle:
+            return refuse_connect_for(node, obstacle)._replace(operation=RedisOperation.REPLICATE)
+        return connect_action(RedisOperation.REPLICATE, node, primary, f"the node becomes a replica of {primary}")
 
     def _plan_rebalance(self, table: MemberTable, replicas: Replicas, copying: str | None) -> Iterator[Action]:
         """Yield a move for each primary that has too few slots.
@@ -352,7 +364,7 @@ class ShardedRules(ReplaceableMemberRules):
             new_replicas = len(replicas[name]) - len(shards.listed_replicas(name))
             moves = all_rebalancing_moves(shards, name, list(replicas))
             obstacle = why_new_shard_must_wait(shards, name, replicas) or why_slots_may_not_move(
-                shards, moves, new_replicas
+                shards, moves, self.accept_loss, new_replicas
             )
             if copying and not (count or replicas[name]):
                 detail = f"the primary gets a replica, and then slots, once replica {copying} is in sync"
@@ -403,14 +415,12 @@ class ShardedRules(ReplaceableMemberRules):
                 Reason.OWNS_SLOTS,
             )
         advice = _advise_on_other_copies(entry.name, table)
-        return why_removal_would_lose_data(entry.sole_replicas, self.accept_loss, advice)
+        refusal = why_removal_would_lose_data(entry.sole_replicas, self.accept_loss, advice)
+        may_be_elsewhere = entry.name in get_layout(table).older_copies or _find_nodes_without_configuration(table)
+        return replace(refusal, doubted=()) if refusal and may_be_elsewhere else refusal
 
-    def find_data_to_give_up(self, name: str, observation: Observation) -> Sequence[str]:
-        table = observation.member_table
-        entry = table.by_name.get(name) if table else None
-        if not (table and entry) or entry.state != DEAD or _find_nodes_without_configuration(table):
-            return ()
-        return () if name in get_layout(table).older_copies else entry.sole_replicas
+    def find_dependent_members(self, name: str, observation: Observation) -> Sequence[str]:
+        return get_layout(observation.member_table).replicas_of_primary(name) if observation.member_table else ()
 
     def plan_removals(
         self, name: str, leaving: frozenset[str], observation: Observation, detail: str
@@ -425,14 +435,14 @@ class ShardedRules(ReplaceableMemberRules):
             if name not in self._plan_successions(table, spare_nodes(table)):
                 obstacle = self._why_drain_is_unsafe(name, table)
             else:
-                obstacle = _why_primary_cannot_hand_over(name, get_layout(table))
+                obstacle = self._why_primary_cannot_hand_over(name, get_layout(table))
                 if not obstacle:
                     heir = str(get_layout(table).members[name].heir)
                     why = f"the source does not list its primary {name}"
                     yield connect_action(RedisOperation.FAILOVER, heir, name, why, Reason.NOT_DESIRED)
                     obstacle = Refusal(f"this primary is removed after {heir} has taken over", Reason.CHANGING)
         if obstacle:
-            yield Action(REFUSE, name, obstacle.code, refused=PRUNE, detail=obstacle.cause)
+            yield refuse_prune_for(name, obstacle)
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, choose_member_to_call(table, name), detail=detail)
 
@@ -506,6 +516,20 @@ class ShardedRules(ReplaceableMemberRules):
             return self._why_replica_must_stay(name, str(primary), table)
         return None
 
+    def _why_primary_cannot_hand_over(self, name: str, shards: Layout) -> Refusal | None:
+        heir = shards.members[name].heir
+        if heir and heir in shards.desired:
+            pair = shards.servers[heir], shards.servers[name]
+            if problem := describe_missing_users(*pair):
+                return Refusal(problem, Reason.DATA)
+            wait = why_failover_must_wait(*pair)
+            refusal = refuse_doubts(doubt_failover(*pair), self.accept_loss)
+            return refusal or (Refusal(wait, Reason.CHANGING) if wait else None)
+        for replica in shards.listed_replicas(name):
+            if shards.members[replica].is_synced:
+                return Refusal(shards.why_replica_cannot_take_over(replica), Reason.DATA)
+        return Refusal("this primary is removed after a listed replica has copied its data", Reason.CHANGING)
+
     def _why_drain_is_unsafe(self, name: str, table: MemberTable) -> Refusal | None:
         shards, receivers = get_layout(table), eligible_slot_receivers(table)
         if not receivers:
@@ -530,7 +554,7 @@ class ShardedRules(ReplaceableMemberRules):
                 f"primary's place, or set driver_config.min_primaries: {left}",
                 Reason.MIN_NODES,
             )
-        return why_slots_may_not_move(shards, all_draining_moves(shards, name, receivers))
+        return why_slots_may_not_move(shards, all_draining_moves(shards, name, receivers), self.accept_loss)
 
     def _why_replica_must_stay(self, name: str, primary: str, table: MemberTable) -> Refusal | None:
         shards = get_layout(table)
@@ -560,24 +584,11 @@ class ShardedRules(ReplaceableMemberRules):
                 f"without this replica, {primary} would have too few replicas, because {option} is {limits[option]}"
             )
             return Refusal(f"{detail}: add a node first, or lower {option}", Reason.MIN_TOLERANCE)
-        return refuse_doubts(doubt_min_replicas(shards.servers[primary]), shards.accept_loss)
+        return refuse_doubts(doubt_min_replicas(shards.servers[primary]), self.accept_loss)
 
 
 def _is_running_owner(name: str, table: MemberTable) -> bool:
     return name in table.running_member_names and name in get_layout(table).slot_counts_by_primary
-
-
-def _why_primary_cannot_hand_over(name: str, shards: Layout) -> Refusal | None:
-    heir = shards.members[name].heir
-    if heir and heir in shards.desired:
-        if problem := shards.why_heir_is_unfit(heir):
-            return Refusal(problem, Reason.DATA)
-        wait = why_failover_must_wait(shards.servers[heir], shards.servers[name])
-        return Refusal(wait, Reason.CHANGING) if wait else None
-    for replica in shards.listed_replicas(name):
-        if shards.members[replica].is_synced:
-            return Refusal(shards.why_replica_cannot_take_over(replica), Reason.DATA)
-    return Refusal("this primary is removed after a listed replica has copied its data", Reason.CHANGING)
 
 
 def _find_nodes_without_configuration(table: MemberTable) -> list[str]:
@@ -608,11 +619,3 @@ def _explain_stalled_join(node: str, table: MemberTable) -> str:
     if node not in table.joinable or not shards.is_half_joined(node):
         return ""
     return f". In the last attempt, {describe_half_join(shards.servers[node].report)}"
-
-
-def _replicate_or_refuse(node: str, primary: str, shards: Layout) -> Action:
-    pair = shards.servers[node], shards.servers[primary]
-    obstacle = why_data_cannot_be_loaded(*pair) or refuse_doubts(doubt_libraries(*pair), shards.accept_loss)
-    if obstacle:
-        return refuse_connect_for(node, obstacle)._replace(operation=RedisOperation.REPLICATE)
-    return connect_action(RedisOperation.REPLICATE, node, primary, f"the node becomes a replica of {primary}")

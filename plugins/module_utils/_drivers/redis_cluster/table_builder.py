@@ -17,6 +17,7 @@ from ..._model.endpoints import Endpoint
 from ..._model.findings import Code, Finding, Refusal, fault_if, findings_with_code
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, first_blocker, quorum_size
 from ..._model.nodes import TERMINATING, Node
+from ..._rules.doubts import merge_doubts
 from ..common.member_lists import ClusterSnapshot
 from .clones import choose_report_for_each_id
 from .health import (
@@ -30,7 +31,7 @@ from .layout import Layout
 from .lost_configuration import describe_lost_configurations
 from .misdirected import find_waiting_replicas, why_reconnect_would_lose_keys
 from .newcomers import why_node_may_not_join
-from .proofs import doubt_failover, refuse_doubts
+from .proofs import doubt_failover
 from .replies import UP, WRONG_PRIMARY, ClusterNodesLine, NodeReport
 from .rules import ShardedRules
 from .server import Server, why_replica_cannot_take_over
@@ -304,7 +305,7 @@ class TableBuilder:
             key=lambda one: (
                 0 if report else one.report.replication_offset,
                 one.name in self._desired,
-                not (report and refuse_doubts(doubt_failover(one, self._server(report)), self._rules.accept_loss)),
+                not (report and merge_doubts(doubt_failover(one, self._server(report)), self._rules.accept_loss)),
                 one.fails_over_automatically,
                 one.name,
             ),

@@ -14,9 +14,10 @@ from ..._model.findings import Refusal
 from ..._model.graph import find_connected_groups, missing_links, vertex_cover
 from ..._model.nodes import TERMINATING, Discovery
 from ..._model.observation import DISAGREEMENT_TEXT, Observation
-from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
+from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
-from ..base import Rules, refuse_connect, refuse_connect_for, why_removal_would_lose_data
+from ..base import Rules, refuse_connect, refuse_connect_for, refuse_prune_for
+from ..doubts import why_removal_would_lose_data
 
 type IslandNodes = Sequence[str]
 
@@ -63,7 +64,7 @@ class SingleNodeJoinRules(Rules):
         """Yield the actions that prune a member, or a refusal if the plan would remove all replicas of some data."""
         obstacle = self._why_removing_members_would_lose_data(name, leaving, observation)
         if obstacle:
-            yield Action(REFUSE, name, obstacle.code, refused=PRUNE, detail=obstacle.cause)
+            yield refuse_prune_for(name, obstacle)
         else:
             yield from super().plan_removals(name, leaving, observation, detail)
 
@@ -72,9 +73,6 @@ class SingleNodeJoinRules(Rules):
     ) -> Refusal | None:
         """Return a refusal if removing this member and the members in ``leaving`` would lose data."""
         return why_removal_would_lose_data(_find_sole_replicas(name, leaving, observation), self.accept_loss)
-
-    def find_data_to_give_up(self, name: str, observation: Observation) -> list[str]:
-        return _find_sole_replicas(name, frozenset(), observation)
 
 
 def _find_sole_replicas(name: str, leaving: frozenset[str], observation: Observation) -> list[str]:

@@ -16,9 +16,9 @@ from ..._model.findings import Refusal
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
-from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
+from ..._model.plan import CONNECT, KEEP, PRUNE, Action, Stage
 from ..._model.reasons import BaseOperation, Operation, Reason
-from ..base import Rules, refuse_connect, refuse_connect_for
+from ..base import Rules, refuse_connect, refuse_connect_for, refuse_prune_for
 
 _NO_REQUEST_IN_FLIGHT = frozenset({RUNS, DEAD})
 """The states in which a member cannot still forward an earlier request to the leader."""
@@ -140,7 +140,7 @@ class VotingRules(Rules):
             return
         obstacle = self._why_running_member_must_stay(entry, leaving, table) if entry.state == RUNS else None
         if obstacle:
-            yield Action(REFUSE, name, obstacle.code, refused=PRUNE, detail=obstacle.cause)
+            yield refuse_prune_for(name, obstacle)
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, choose_request_target(table, name), detail=detail)
 

@@ -225,6 +225,11 @@ def read_member(client: MongoClient[Json], server: Json, request: Json) -> Json:
     problems += [cannot_return] if is_mistake else []
     for one in config["members"]:
         problems += describe_changed_settings(request, one) if one["_id"] == own["_id"] else []
+    if is_locked:
+        members[own["_id"]]["needed"] = "it is locked for a backup. Wait until that is done, or run `db.fsyncUnlock()`"
+    for one in status["members"]:
+        if one["stateStr"] == "STARTUP2" and one["health"] == 1 and one.get("syncSourceId") in members:
+            members[one["syncSourceId"]]["needed"] = f"{one['name']} is copying its data. Wait until that is done"
     learners = {number for number, one in members.items() if one["learner"]}
     # Health is -1 until the first heartbeat ends. That proves no death, but a learner has yet to be reached.
     unreachable = [one for one in status["members"] if one["health"] in ((0, -1) if one["_id"] in learners else (0,))]

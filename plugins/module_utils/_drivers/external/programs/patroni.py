@@ -111,6 +111,9 @@ def describe(own: Json, cluster: Json, config: Json) -> Json:
         reply["blocked"] = "the primary cannot reach the DCS, so any stop could demote it. Repair the DCS first"
     else:
         reply["blocked"] = describe_wrong_addresses(members)
+    if any(one["state"] == "backup" for one in own.get("replication", ())):
+        for member in (one for one in reply["members"] if one["id"] == name):
+            member["needed"] = "it is sending a base backup, perhaps to a new replica. Wait until that is done"
     if own.get("watchdog_failed") and not leads:
         exclude(reply, PRIMARY_ROLE, {name: "its watchdog is unusable"})
     if reply["confirmed"]:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A Redis step without proof is refused, and only the refusal's own name in ``policy.accept_loss`` permits it."""
 
-import json
-import re
 from dataclasses import replace
 
 import pytest
@@ -95,6 +93,8 @@ def server(number, **fields):
         pytest.param({1: saves(""), 4: rewrite("ok", "scheduled")}, 1, "", id="no file is awaited"),
         pytest.param({1: SAVES, 4: {**rewrite("ok", "scheduled", aof_enabled="0"), **SAVES}}, 1, "", id="BGREWRITEAOF"),
         pytest.param({1: SAVES, 4: SAVES}, 1, "", id="both save"),
+        pytest.param({4: {"info": {"slave0": "ip=a,state=wait_bgsave"}}}, 4, None, id="it sends a full copy"),
+        pytest.param({1: {"info": {"slave0": "ip=a,state=online"}}}, 1, "", id="it only streams"),
         pytest.param({4: SAVES}, 1, "", id="only the heir saves"),
         pytest.param({1: log("no"), 4: SAVES}, 1, "persistence:4", id="the heir has only snapshots"),
         pytest.param({1: log("everysec"), 4: log("no")}, 1, "persistence:4", id="the heir never syncs"),
@@ -129,7 +129,7 @@ def server(number, **fields):
 def test_stop_without_proof_needs_its_own_name(changes, stopping, expected):
     risks = build_maintenance_readiness(table_of(changes)).risks
     found = [list(one.loses) for one in risks if one.member == name(stopping)]
-    assert found == ([[]] if expected is None else [entries(expected)] * bool(expected))
+    assert found == ([[]] if expected is None else [[one] for one in entries(expected)])
 
 
 @pytest.mark.parametrize(
@@ -173,7 +173,7 @@ CACHE = {**UNCOUNTED, "info": {"maxmemory_policy": "allkeys-lru"}}
 )
 def test_move_needs_proof_that_the_keys_survive(source, target, accept_eviction, expected):
     doubts = proofs.doubt_move(server(1, **source), server(2, **target), accept_eviction)
-    assert [one.name for one in doubts] == entries(expected)
+    assert [entry for one in doubts for entry in one.names] == entries(expected)
 
 
 def using(size, **info):
@@ -195,7 +195,7 @@ def using(size, **info):
 def test_receiver_without_maxmemory_may_grow_a_little_or_as_far_as_another_primary(needed, fullest, info, is_doubted):
     target = server(2, **using(100, **{"maxmemory": "0", **info}))
     doubts = proofs.doubt_memory(target, needed, [target, server(1, **using(fullest))])
-    assert [one.name for one in doubts] == entries("maxmemory:2") * is_doubted
+    assert [entry for one in doubts for entry in one.names] == entries("maxmemory:2") * is_doubted
 
 
 def libraries(**code):
@@ -227,13 +227,6 @@ def test_change_without_proof_needs_its_own_name(changes, unlisted, expected, st
     refused = planned(nodes, listed, {"accept_loss": OTHER_KINDS}, min_primaries=fewest)
     assert (step in refused, "data" in dict(refused)) == (not expected, bool(expected))
     assert step in planned(nodes, listed, {"accept_loss": entries(expected)}, min_primaries=fewest)
-
-
-def test_printed_override_keeps_the_policy_and_matches_an_ipv6_address():
-    doubts = [proofs.Doubt("maxmemory", server(1)._replace(name="[::1]:6379"), "cause")]
-    (variables,) = re.findall("-e '(.*)'", proofs.refuse_doubts(doubts, ["slots:1"]).cause)
-    accepted = json.loads(variables)["converge_policy_override"]["accept_loss"]
-    assert (accepted[0], proofs.refuse_doubts(doubts, accepted)) == ("slots:1", None)
 
 
 @pytest.mark.parametrize(

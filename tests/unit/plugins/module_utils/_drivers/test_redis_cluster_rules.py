@@ -81,7 +81,7 @@ def test_node_that_is_not_a_member_needs_no_removal():
     for observation in (NO_TABLE, seen({})[1]):
         assert RULES.why_member_may_not_be_removed(node, observation) is None
         assert not list(RULES.plan_removals(node, frozenset({node}), observation, ""))
-        assert not RULES.find_data_to_give_up(node, observation)
+        assert not RULES.find_dependent_members(node, observation)
         assert RULES.next_operation_for_node(PRUNE, node, observation.member_table) == "forget"
 
 
@@ -349,15 +349,15 @@ LOST_CONFIGURATION = {name(9): Finding("it has lost nodes.conf", Code.CONFIGURAT
 @pytest.mark.parametrize(
     ("changes", "layout", "foreign_nodes", "advice", "is_offered"),
     [
-        (LOST_SHARD, {}, {}, "if it runs. To give", True),
-        (LOST_SHARD, {}, {name(9): Finding("it has keys", Code.FOREIGN_NODE)}, "if it runs. To give", True),
+        (LOST_SHARD, {}, {}, "if it runs. To accept", True),
+        (LOST_SHARD, {}, {name(9): Finding("it has keys", Code.FOREIGN_NODE)}, "if it runs. To accept", True),
         (LOST_SHARD, {}, LOST_CONFIGURATION, "Do not accept the loss yet", False),
         ({**DEAD_PRIMARY, 4: Fake(primary=1, **FAILED)}, {}, {}, "start it first", True),
         (
             {**DEAD_PRIMARY, 4: Fake(primary=1, info={"master_link_down_since_seconds": "-1"})},
             {},
             {},
-            "if it runs. To give",
+            "if it runs. To accept",
             True,
         ),
         (
@@ -377,8 +377,13 @@ def test_slots_of_a_dead_primary_are_offered_for_loss_only_if_no_running_node_ma
     table = observation.member_table
     table = replace(table, foreign_nodes=foreign_nodes, driver_data=replace(table.driver_data, **layout))
     observation = replace(observation, member_table=table)
-    assert advice in rules.why_member_may_not_be_removed(name(1), observation).cause
-    assert rules.find_data_to_give_up(name(1), observation) == ("slots:0-5460",) * is_offered
+    refusal = rules.why_member_may_not_be_removed(name(1), observation)
+    assert (advice in refusal.cause, refusal.doubted) == (True, ("slots:0-5460",) * is_offered)
+
+
+def test_replicas_depend_on_their_primary():
+    rules, observation = seen({})
+    assert [list(rules.find_dependent_members(name(n), observation)) for n in (1, 4)] == [[name(4)], []]
 
 
 def test_connect_begins_with_a_meet():

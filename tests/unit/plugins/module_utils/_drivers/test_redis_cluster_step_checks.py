@@ -72,8 +72,8 @@ def needs_replicas(count):
 )
 def test_slots_move_only_to_a_shard_that_can_hold_and_serve_their_keys(changes, unlisted, expected):
     moves = [SlotMove(name(1), name(2), slot_set([bounds])) for bounds in ((4096, 5460), (2731, 4095))]
-    assert reason(move_checks.why_slots_may_not_move(get_layout(table_of(changes, unlisted)), moves)) == expected
-    assert move_checks.why_slots_may_not_move(get_layout(table_of(changes, unlisted)), []) is None
+    assert reason(move_checks.why_slots_may_not_move(get_layout(table_of(changes, unlisted)), moves, ())) == expected
+    assert move_checks.why_slots_may_not_move(get_layout(table_of(changes, unlisted)), [], ()) is None
 
 
 @pytest.mark.parametrize(

@@ -82,7 +82,7 @@ def test_named_member_that_stays_is_explained_unless_check_mode_predicts_its_rem
     ("now", "if_named", "remove", "is_removable"),
     [
         (refused("a", Reason.NOT_YET), pruned("a"), None, True),
-        (refused("a", Reason.NOT_YET), refused("a", Reason.CHANGING), None, True),
+        (refused("a", Reason.NOT_YET), refused("a", Reason.CHANGING), None, False),
         (refused("a", Reason.NOT_YET), refused("a", Reason.MIN_NODES), None, False),
         (refused("a", Reason.NOT_YET), pruned("a"), (), False),
         (refused("a", Reason.UNCONFIRMED), pruned("a"), None, False),
@@ -92,6 +92,12 @@ def test_named_member_that_stays_is_explained_unless_check_mode_predicts_its_rem
 def test_member_is_removable_if_naming_it_would_end_its_refusal(now, if_named, remove, is_removable):
     found = find_removable_members(Plan((now,)), TABLE, Policy(remove=remove), lambda _policy: Plan((if_named,)))
     assert found == (["id-a"] if is_removable else [])
+
+
+@pytest.mark.parametrize("step", [pruned("b"), pruned("b")._replace(kind=CONNECT)])
+def test_member_is_removable_if_it_only_waits_for_a_planned_step(step):
+    now, if_named = Plan((refused("a", Reason.NOT_YET),)), Plan((refused("a", Reason.CHANGING), step))
+    assert find_removable_members(now, TABLE, Policy(), lambda _policy: if_named) == ["id-a"]
 
 
 def test_no_second_plan_is_made_if_no_removal_is_refused():

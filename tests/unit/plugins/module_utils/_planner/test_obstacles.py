@@ -76,15 +76,15 @@ def test_all_obstacles_are_listed_with_the_data_first_and_overridden_together():
         if not policy.silent_is_dead:
             return refuse("no_answer")
         if policy.accept_loss != ("log", "q[*]"):
-            return refuse("last_copy")
+            return refuse("last_copy", doubted=("log", "q*"))
         return allow() if policy.remove else refuse("not_yet")
 
-    seen = cluster(member(state=SILENT, is_unconfirmed=True, sole_replicas=("log", "q*")))
+    seen = cluster(member(state=SILENT, is_unconfirmed=True))
     (detail,), (override,) = explain(planner, seen, given={"policy_override": {"drain": True}}, accept_loss=("log",))
     assert detail.startswith("there are 3 obstacles. (1) last_copy: why last_copy. (2) no_answer: why no_answer. (3) ")
     options = {"drain": True, "silent_is_dead": True, "accept_loss": ("log", "q[*]")}
     variables = {"converge_remove": ["id-x"], "converge_policy_override": options}
-    assert override == ("no_answer", ("x",), variables, ("q*",), PRUNE)
+    assert override == ("no_answer", ("x",), variables, ("q*",), PRUNE, ())
 
 
 def test_member_that_is_declared_dead_is_the_only_one_that_changes_for_the_next_plan():
@@ -102,12 +102,12 @@ def test_member_that_is_declared_dead_is_the_only_one_that_changes_for_the_next_
 @pytest.mark.parametrize(
     ("refusal", "entry", "count"),
     [
-        (refuse("min_nodes"), member(is_unconfirmed=True, sole_replicas=("q",)), 1),
+        (refuse("min_nodes"), member(is_unconfirmed=True), 1),
         (refuse("no_answer"), member(), 1),
         (refuse("no_answer"), member("y"), 1),
         (refuse("last_copy"), member(), 1),
         (refuse("no_answer"), member(is_unconfirmed=True), 2),
-        (refuse("last_copy"), member(sole_replicas=("q",)), 2),
+        (refuse("last_copy", doubted=("q",)), member(), 2),
         (refuse("prune_live"), member(), 2),
         (refuse("not_yet"), member(), 2),
     ],
@@ -149,17 +149,37 @@ def test_removal_that_needs_only_a_name_has_no_override():
 @pytest.mark.parametrize("listed", ["abcde", "a"])
 def test_connect_that_would_lose_data_names_no_member_for_removal(listed):
     def planner(policy):
-        return allow(kind=CONNECT) if policy.accept_loss else refuse("last_copy", kind=CONNECT)
+        return allow(kind=CONNECT) if policy.accept_loss else refuse("last_copy", kind=CONNECT, doubted=("q",))
 
-    _details, (override,) = explain(planner, cluster(member(sole_replicas=("q",))), listed)
+    _details, (override,) = explain(planner, cluster(member()), listed)
     assert override.variables == {"converge_remove": [], "converge_policy_override": {"accept_loss": ("q",)}}
+
+
+def test_missing_proof_is_offered_as_a_risk_and_not_as_a_loss():
+    def planner(policy):
+        return allow() if policy.accept_loss else refuse("data", doubted=("maxmemory:a",))
+
+    _details, (override,) = explain(planner)
+    assert (override.gives_up, override.risks) == ((), ("maxmemory:a",))
+
+
+def test_override_of_a_primary_also_names_its_refused_replicas():
+    class Shards(VotingRules):
+        def find_dependent_members(self, name, observation):
+            return ("y", "a") if name == "x" and observation else ()
+
+    def planner(policy):
+        return [*(allow(one) if policy.drain else refuse("drain", one) for one in "xy"), refuse("changing", "z")]
+
+    _details, (override,) = explain(planner, cluster(*map(member, "xyz")), rules=Shards(reversible=False))
+    assert override.variables["converge_remove"] == ["id-x", "id-y"]
 
 
 def test_naming_a_member_is_not_tried_for_a_connect():
     def planner(policy):
-        return refuse("no_memory" if policy.accept_loss else "last_copy", kind=CONNECT)
+        return refuse("no_memory" if policy.accept_loss else "last_copy", kind=CONNECT, doubted=("q",))
 
-    assert explain(planner, cluster(member(sole_replicas=("q",))))[0][0].startswith("there are 2 obstacles")
+    assert explain(planner, cluster(member()))[0][0].startswith("there are 2 obstacles")
 
 
 @pytest.mark.parametrize(
@@ -169,11 +189,11 @@ def test_naming_a_member_is_not_tried_for_a_connect():
         (refuse("not_yet"), PAIRWISE, False),
         (refuse("prune_live"), PAIRWISE, True),
         (refuse("drain", kind=CONNECT), VOTING, False),
-        (refuse("last_copy", finding=Refusal("why", Reason.LAST_COPY)), VOTING, False),
+        (refuse("last_copy", finding=Refusal("why", Reason.LAST_COPY), doubted=("q",)), VOTING, False),
     ],
 )
 def test_only_refusals_that_an_option_may_override_are_explained(refusal, rules, is_explained):
-    details, _overrides = explain(lambda _policy: refusal, cluster(member(sole_replicas=("q",))), rules=rules)
+    details, _overrides = explain(lambda _policy: refusal, cluster(member()), rules=rules)
     assert (details != [refusal.detail]) is is_explained
 
 

@@ -70,7 +70,19 @@ def group(replicas: str, current: str, **options: bool) -> ReplicaGroup:
     return ReplicaGroup("queue:shop/orders", frozenset(replicas), frozenset(current), **options)
 
 
+def with_moved_member(observation: Observation, name: str) -> Observation:
+    entries = (
+        one._replace(peer_problem="it has moved" * (one.name == name)) for one in observation.member_table.entries
+    )
+    return replace(observation, member_table=replace(observation.member_table, entries=tuple(entries)))
+
+
 HEALTHY = table(RUNS, RUNS, RUNS)
+
+
+def test_voter_that_its_peers_cannot_reach_does_not_count_for_the_stop_of_another() -> None:
+    assert reasons(rules(with_moved_member(HEALTHY, "c"))) == {"a": ["no_quorum"], "b": ["no_quorum"]}
+    assert reasons(rules(with_moved_member(table(*[RUNS] * 5), "c"))) == {}
 
 
 @pytest.mark.parametrize(("accepted", "expected"), [((), {"c": ["last_copy"]}), (("replica:*",), {})])
@@ -332,6 +344,7 @@ def test_joint_risk_applies_to_several_members_and_rules_out_their_stop_if_it_is
         (rules(table(RUNS, RUNS, RUNS, member_lists={"a": frozenset("bc")})), ""),
         (rules(table(RUNS, RUNS, RUNS, blocker=first_blocker("a and b disagree"))), "a and b disagree"),
         (decider_for(HEALTHY, problem="timeout"), "timeout"),
+        (rules(with_moved_member(HEALTHY, "c")), "it has moved"),
         (decider_for(HEALTHY, lag_causes={"c": "a snapshot is loading"}), "a snapshot is loading"),
         (rules(HEALTHY, group("c", "", is_optional=True)), ""),
         (rules(HEALTHY, group("c", "")), "replicas of queue:shop/orders have not caught up"),
@@ -366,9 +379,22 @@ def test_stop_that_deletes_data_needs_all_of_it_accepted(accepted: tuple[str, ..
 def test_refused_stop_prints_the_variables_that_accept_its_loss(loses: tuple[str, ...], entries: list[str]) -> None:
     risks = (StopRisk.of("a", "its queues are deleted", loses=loses),)
     (obstacle,) = decider_for(HEALTHY, Policy(accept_loss=("logs:*",)), risks=risks).may_stop("a").obstacles
-    accepted = json.loads(*shlex.split(obstacle.cause.partition(" -e ")[2]))["topology_policy"]["accept_loss"]
+    accepted = json.loads(*shlex.split(obstacle.cause.partition(" -e ")[2]))["converge_policy_override"]["accept_loss"]
     assert accepted == ["logs:*", *entries]
     assert not decider_for(HEALTHY, Policy(accept_loss=tuple(accepted)), risks=risks).may_stop("a").obstacles
+
+
+def test_one_command_accepts_all_doubts_about_a_member_and_the_same_about_the_others() -> None:
+    doubts = [("a", "flags:a"), ("a", "users:a"), ("b", "flags:b"), ("b", "queue:b"), ("c", "flags:c")]
+    risks = (*(StopRisk.of(member, f"why {name}", loses=(name,)) for member, name in doubts), StopRisk.of("a", "slow"))
+    (obstacle,), warnings = decider_for(HEALTHY, Policy(accept_loss=("flags:c",)), risks=risks).may_stop("a")
+    advice, _, variables = obstacle.cause.partition(" -e ")
+    assert advice.startswith(
+        "why flags:a. why users:a. To accept that risk, add flags:a, users:a to policy.accept_loss"
+    )
+    assert ("and flags:b for the other members" in advice, warnings) == (True, ("slow",))
+    accepted = json.loads(*shlex.split(variables))["converge_policy_override"]["accept_loss"]
+    assert accepted == ["flags:c", "flags:a", "users:a", "flags:b"]
 
 
 @pytest.mark.parametrize(

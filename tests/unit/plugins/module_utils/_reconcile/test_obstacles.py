@@ -39,7 +39,7 @@ def test_dead_broker_is_replaced_by_the_one_run_that_its_refusal_offers(cluster)
     result = cluster.run()
     assert (refusals(result), result["removable"]) == ({name: "last_copy"}, [])
     detail = result["refusal_causes"][0]["detail"]
-    places = [detail.index(word) for word in ("3 obstacles", "To keep the data", "To give", "no_answer", "not_yet")]
+    places = [detail.index(word) for word in ("3 obstacles", "To keep the data", "To accept", "no_answer", "not_yet")]
     assert places == sorted(places)
     (override,) = result["overrides"]
     assert json.loads(override["variables"]) == {

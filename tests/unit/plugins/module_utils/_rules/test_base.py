@@ -18,7 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared i
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from .._planner.plans import EXCLUSIVE, JOINS_ALONE, PAIRWISE, TRANSITIVE
-from .builders import NO_TABLE, cluster, dead, links, reason, removal
+from .builders import cluster, links, reason, removal
 
 RULES = Rules(reversible=True)
 VOTING = VotingRules(reversible=False)
@@ -50,12 +50,8 @@ def test_rules_take_only_the_options_that_they_have_from_another_policy():
     assert VOTING.with_policy(policy) == replace(VOTING, drain=True)
 
 
-@pytest.mark.parametrize(
-    ("observation", "data"),
-    [(cluster("ab", dead("c", sole_replicas=("orders",))), ("orders",)), (cluster("ab"), ()), (NO_TABLE, ())],
-)
-def test_only_the_sole_replicas_of_a_member_can_be_given_up(observation, data):
-    assert VOTING.find_data_to_give_up("c", observation) == data
+def test_no_member_of_a_voting_cluster_depends_on_another():
+    assert VOTING.find_dependent_members("a", cluster("ab")) == ()
 
 
 def test_mesh_has_no_pending_request_and_no_member_that_is_known_to_be_in_sync():

@@ -135,7 +135,10 @@ def test_tie_names_one_node_of_each_of_the_largest_clusters():
 def test_member_stays_only_for_the_data_that_no_other_running_member_has():
     rare = frozenset({("a", "shared"), ("b", "shared"), ("b", "own"), ("c", "lost")})
     observation = with_views(links(a="bc", b="ac", down="c"), "a", partly_replicated=rare)
-    assert [JOINS_ALONE.find_data_to_give_up(name, observation) for name in "abc"] == [[], ["own"], ["lost"]]
+    assert [JOINS_ALONE.why_member_may_not_be_removed(name, observation).doubted for name in "bc"] == [
+        ("own",),
+        ("lost",),
+    ]
     assert [reason(JOINS_ALONE.why_member_may_not_be_removed(name, observation)) for name in "ab"] == [
         None,
         "last_copy",

@@ -119,4 +119,3 @@ def test_join_replaces_only_the_passwords_that_are_accepted(accept_loss, expecte
     observation = cluster("ab", joinable="c", driver_data=QueueFacts(frozenset(), {}, passwords={"c": passwords}))
     rules = RabbitRules(reversible=False, accept_loss=accept_loss)
     assert additions(rules, observation, "abc") == expected
-    assert [rules.find_data_to_give_up("c", one) for one in (observation, NO_TABLE)] == [passwords, ()]
