@@ -159,8 +159,10 @@ def run_module(request: CommandRequest) -> ModuleResult:
         if state.store.is_remote
         else _describe_local_runs(os.path.dirname(location), change)
     )
-    verb = "would be" if request.check_mode and changed else "is"
-    outcome = f"{verb} paused: {paused}" if paused else f"{verb} resumed" if verb != "is" else "is not paused"
+    if request.check_mode and changed:
+        outcome = f"would be paused: {paused}" if paused else "would be resumed"
+    else:
+        outcome = f"is paused: {paused}" if paused else "is not paused"
     if earlier:
         outcome += f". This {'replaces' if pause else 'ends'} an earlier pause: {describe_pause(earlier)}"
     scheduled = state.store.state.scheduled

@@ -52,7 +52,7 @@ def must_be_durable(before: State, after: State) -> bool:
 
 
 def record_fork(state: State, reading: ClusterReading) -> State:
-    """Record the node that exposes a fork. Forget it once it agrees, has stopped, or is no longer listed."""
+    """Record the node whose data shows a fork, until that node agrees, has stopped, or is no longer listed."""
     table, stored = reading.observation.member_table, state.fork_peer
     if not table:
         return state

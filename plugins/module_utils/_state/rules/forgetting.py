@@ -21,7 +21,7 @@ _RETENTION = 7 * SECONDS_PER_DAY
 def forget_nodes(state: State, reading: ClusterReading) -> State:
     """Forget each node that is no longer a member, because another node may get its name and its address.
 
-    The process of a mesh's node may still run or return, so that and its eviction stay until they are known to be over.
+    A mesh's node may still run or return, so its process and its eviction are kept until the process has ended.
     """
     known, observation, table = state.known_nodes, reading.observation, reading.observation.member_table
     # A lone node without data lists no old member.

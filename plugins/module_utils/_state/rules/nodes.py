@@ -55,7 +55,7 @@ def find_once_listed(state: State, discovery: Discovery, observation: Observatio
         if not stored:
             return node.was_listed
         is_same = stored.incarnation in ("", observation.incarnations.get(name, stored.incarnation))
-        # An eviction alone may be that of a guest which a person has named.
+        # A guest that a person has removed has an eviction too, so an eviction does not prove a listing.
         return is_same or bool((node.process or node.was_listed) and not discovery.may_generate(name))
 
     return frozenset(name for name, node in state.known_nodes.records.items() if is_listed_process(name, node))

@@ -60,7 +60,7 @@ class OtherTopologyNodeFinder:
     """Checks whether other topologies still list the members that this topology is about to prune.
 
     ``found``: the result of the last check. It maps each such node to the explanation for users.
-    ``listed_before_edit``: those of the nodes that this topology has listed before its source or scope was edited.
+    ``listed_before_edit``: the checked nodes that this topology listed before an edit of its source or scope.
     """
 
     def __init__(self, backend: StateBackend | None, store: StateStore, warn: Callable[[Finding], None]) -> None:

@@ -28,7 +28,7 @@ class PauseChange:
     """A checked change of a cluster's pause. Creating it changes nothing.
 
     ``reached``: the schedules on this host that may manage the cluster, each with its best likeness.
-    ``schedules``: those of them that get a notice of the new pause.
+    ``schedules``: the names of the reached schedules that get a notice of the new pause.
     ``earlier``: the longest pause in force that the change replaces or ends.
     ``remaining``: the pause of another topology with the same nodes, which applies to this one too.
     :raises StateError: a run would miss the change, or the stored pause is another cluster's.
