@@ -22,6 +22,7 @@ class EmbeddedDatabase(NamedTuple):
     The ``to_*`` fields hold advice for messages: how to remove a member, link a node, configure a topology whose links
     do not show the system's health, end a partition, and add a node to the system's member list.
     ``to_stop``: advice on stopping a member, if a stop can lose data although the member returns.
+    ``to_forget``: the command that removes the stopped members ``{nodes}``, a list of quoted names.
     """
 
     name: str
@@ -32,6 +33,7 @@ class EmbeddedDatabase(NamedTuple):
     to_heal: str = ""
     to_add: str = ""
     to_stop: str = ""
+    to_forget: str = ""
 
 
 class EmbeddedDatabaseReport(NamedTuple):
@@ -43,6 +45,8 @@ class EmbeddedDatabaseReport(NamedTuple):
     ``is_ignored``: the system does not restrict the whole mesh, as with the option ``mesh_only``.
     ``members``: the system's member list, if it is to be compared with the source. These nodes are never pruned.
     ``is_local``: the system shares nothing with other nodes. That is a fault only if other nodes do share it.
+    ``sole_copies``: ``(member, table)`` for each table of which a member in ``apart`` may have the only copy. None if
+    that is not known.
     """
 
     system: EmbeddedDatabase
@@ -52,6 +56,7 @@ class EmbeddedDatabaseReport(NamedTuple):
     is_ignored: bool = False
     members: frozenset[str] | None = None
     is_local: bool = False
+    sole_copies: frozenset[tuple[str, str]] | None = None
 
 
 class MemberEntry(NamedTuple):

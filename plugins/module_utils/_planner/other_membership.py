@@ -7,9 +7,9 @@ This concerns systems that keep their own member table. If even one node runs su
 all nodes. The driver supplies the system's name and the advice for users.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from .._model.member_table import EmbeddedDatabase
+from .._model.member_table import EmbeddedDatabase, EmbeddedDatabaseReport
 from .._model.names import abbreviate_names
 from .._model.nodes import COMPLETE, READY, Discovery
 from .._model.observation import Observation
@@ -104,8 +104,42 @@ def compare_member_lists(
     if behind := [name for name in ready.intersection(members, shared) if lists[name] != members]:
         yield f"{subject} differs from that on {abbreviate_names(behind)}. This clears when the list has replicated"
     unlisted = members - discovery.names if discovery.status == COMPLETE else ()
-    if surplus := [name for name in unlisted if not is_protected(name)]:
-        yield f"{subject} has {abbreviate_names(surplus)}, which the source does not list: {system.to_leave}"
+    surplus = frozenset(name for name in unlisted if not is_protected(name))
+    for names, advice in _advise_on_removal(surplus, [reports[name] for name in shared], system, observation):
+        if names:
+            yield f"{subject} has {abbreviate_names(names)}, which the source does not list: {advice}"
+
+
+def _advise_on_removal(
+    surplus: frozenset[str],
+    reports: Sequence[EmbeddedDatabaseReport],
+    system: EmbeddedDatabase,
+    observation: Observation,
+) -> Iterator[tuple[frozenset[str], str]]:
+    """Group a database's unlisted members by how the user can remove them, and yield each group with its advice."""
+    if any(report.sole_copies is None for report in reports):
+        yield surplus, system.to_leave
+        return
+    down = surplus.difference(observation.views, *(view.peers for view in observation.views.values()))
+    copies = {(name, table) for report in reports for name, table in report.sole_copies or () if name in down}
+    holders, tables = frozenset(name for name, _table in copies), {table for _name, table in copies}
+    yield surplus - down, system.to_leave
+    yield (
+        down - holders,
+        "no member is linked to it, and it holds no table's only copy. If it is gone for good, run on a member: "
+        f"{_format_forget_command(system, down - holders)}",
+    )
+    yield (
+        holders,
+        f"no member is linked to it, and it may hold the only copy of {abbreviate_names(tables)}. "
+        "Start it with its data, and the next run prints how to save the tables. Only if its data is lost for good, "
+        f"give up that copy on a member: {_format_forget_command(system, holders)}",
+    )
+
+
+def _format_forget_command(system: EmbeddedDatabase, names: frozenset[str]) -> str:
+    quoted = ("'" + name.replace("\\", "\\\\").replace("'", "\\'") + "'" for name in sorted(names))
+    return system.to_forget.format(nodes=", ".join(quoted))
 
 
 def _most_restrictive_database(observation: Observation) -> EmbeddedDatabase:

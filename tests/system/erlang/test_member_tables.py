@@ -324,6 +324,51 @@ def test_advised_removal_from_mnesia_keeps_a_copy_of_the_table_that_it_deletes(t
         assert "{own,order,1}." in (tmp_path / "copy").read_text()
 
 
+def test_advice_for_dead_mnesia_nodes_makes_the_cluster_whole_and_keeps_the_only_copy(tmp_path: Path) -> None:
+    def advice() -> list[str]:
+        return heal([one], policy=NO_GUESTS)["reasons"]
+
+    def follow(text: str) -> None:
+        assert "aborted" not in one.eval(text.rpartition("on a member: ")[2])
+
+    with beams(4) as nodes:
+        one, holder, *replaced = nodes
+        join(nodes)
+        start_mnesia(nodes, tmp_path)
+        for node in nodes:
+            node.eval(f"{{ok, _}} = mnesia:change_config(extra_db_nodes, ['{one.name}'])")
+            assert node.eval("mnesia:change_table_copy_type(schema, node(), disc_copies)") == "{atomic,ok}"
+        for node, table, where in ((one, "kept", "[node() | nodes()]"), (holder, "own", "[node()]")):
+            assert node.eval(f"mnesia:create_table({table}, [{{disc_copies, {where}}}])") == "{atomic,ok}"
+            node.eval(f"mnesia:dirty_write({{{table}, order, 1}}), mnesia:sync_log()")
+        for node in (holder, *replaced):
+            node.kill()
+        wait_until(lambda: one.names("mnesia:system_info(running_db_nodes)") == {one.name}, 30, "Mnesia to notice")
+
+        for_replaced, for_holder = advice()
+        assert ("stop" in for_replaced, holder.name in for_replaced) == (False, False)
+        assert "the only copy of own. Start it with its data" in for_holder
+        follow(for_replaced)
+        assert advice() == [for_holder]
+
+        with beam(holder.name, holder.address, port=holder.port) as again:
+            join([one, again])
+            start_mnesia([again], tmp_path)
+            assert again.eval("mnesia:wait_for_tables([own, kept], 9000)") == "ok"
+            # The node's old schema also brings back the nodes that were removed.
+            (for_running,) = [text for text in advice() if f"has {holder.name}, which" in text]
+            assert ("dump_to_textfile" in for_running, "gone for good" in for_running) == (True, False)
+            assert again.eval(f'mnesia:dump_to_textfile("{tmp_path}/copy")') == "ok"
+            assert "{own,order,1}." in (tmp_path / "copy").read_text()
+            assert one.eval("mnesia:add_table_copy(own, node(), disc_copies)") == "{atomic,ok}"
+        wait_until(lambda: one.names("mnesia:system_info(running_db_nodes)") == {one.name}, 30, "Mnesia to notice")
+        (last,) = advice()
+        assert "holds no table's only copy" in last
+        follow(last)
+        assert heal([one])["verdict"] == "whole"
+        assert one.eval("[mnesia:dirty_read(T, order) || T <- [kept, own]]") == "[[{kept,order,1}],[{own,order,1}]]"
+
+
 def test_node_that_runs_mnesia_without_shared_tables_can_be_pruned(tmp_path: Path) -> None:
     """The driver also loads no module to find that out."""
     with beams(3) as nodes:

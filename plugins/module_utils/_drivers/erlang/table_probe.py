@@ -8,11 +8,13 @@ table. Neither call loads code on the node or can block indefinitely. A node on 
 detected, because the other members list it in their schema.
 """
 
+from collections.abc import Iterator
 from functools import partial, reduce
 from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.terms import parse_node_names
+from ..._model.errors import UnreachableError
 from ..._model.member_table import EmbeddedDatabaseReport
 from ..common.beam.forms import (
     EMPTY,
@@ -85,7 +87,27 @@ _SIDE = erlang_if(
     ),
     EMPTY,
 )
-_SCHEMA = erlang_tuple(erlang_atom(_MNESIA_SCHEMA), _OTHER_NODES, try_catch(_SIDE, EMPTY))
+_TABLE = erlang_variable("Table")
+_CSTRUCT, _RAM_COPIES, _READS_FROM, _IS_LOCAL = (
+    erlang_call("mnesia", "table_info", _TABLE, erlang_atom(item))
+    for item in ("cstruct", "ram_copies", "where_to_read", "local_content")
+)
+_TABLES = list_comprehension(
+    _TABLE,
+    erlang_operator(
+        "--", erlang_call("mnesia", "system_info", erlang_atom("tables")), erlang_list(erlang_atom("schema"))
+    ),
+    erlang_tuple(_TABLE, erlang_call("mnesia_lib", "copy_holders", _CSTRUCT), _RAM_COPIES, _READS_FROM, _IS_LOCAL),
+)
+_TABLES_IF_A_NODE_IS_APART = erlang_if(
+    erlang_operator("=:=", erlang_operator("--", _OTHER_NODES, _SIDE), EMPTY), EMPTY, _TABLES
+)
+_SCHEMA = erlang_tuple(
+    erlang_atom(_MNESIA_SCHEMA),
+    _OTHER_NODES,
+    try_catch(_SIDE, EMPTY),
+    try_catch(_TABLES_IF_A_NODE_IS_APART, erlang_atom(_UNKNOWN)),
+)
 _MNESIA = try_catch(_SCHEMA, erlang_atom(_NO_TABLE))
 _COUCHDB_OR_MNESIA = erlang_if(
     erlang_operator("=:=", erlang_call("ets", "whereis", erlang_atom(_COUCHDB_NODES)), _UNDEFINED),
@@ -112,12 +134,18 @@ def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
     """
     if answer == _NO_TABLE:
         return None
-    if isinstance(answer, tuple) and len(answer) == 3 and answer[0] == _MNESIA_SCHEMA:
-        others, side = (parse_node_names(names, "Mnesia's db_nodes") for names in answer[1:])
+    if isinstance(answer, tuple) and len(answer) == 4 and answer[0] == _MNESIA_SCHEMA:
+        others, side = (parse_node_names(names, "Mnesia's db_nodes") for names in answer[1:3])
         if not side:  # Mnesia is starting or stopping
             return EmbeddedDatabaseReport(MNESIA) if others else None
         return EmbeddedDatabaseReport(
-            MNESIA, side=side, apart=others - side, is_ignored=not others, members=others | side, is_local=not others
+            MNESIA,
+            side=side,
+            apart=others - side,
+            is_ignored=not others,
+            members=others | side,
+            is_local=not others,
+            sole_copies=None if answer[3] == _UNKNOWN else frozenset(_find_sole_copies(answer[3], side)),
         )
     if isinstance(answer, tuple) and len(answer) == 2 and answer[0] == _COUCHDB_NODES:
         # The list is empty until the server has loaded it.
@@ -126,3 +154,17 @@ def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
     return EmbeddedDatabaseReport(
         RABBITMQ, None if answer == _UNKNOWN else parse_node_names(answer, "rabbit_node_monitor:partitions()")
     )
+
+
+def _find_sole_copies(tables: Any, running: frozenset[str]) -> Iterator[tuple[str, str]]:
+    """Yield ``(node, table)`` for each copy of a Mnesia table on a stopped node that no running node replaces."""
+    if not isinstance(tables, list) or not all(isinstance(row, tuple) and len(row) == 5 for row in tables):
+        raise UnreachableError("the node's list of Mnesia tables is malformed")
+    for table, copies, ram_copies, reads_from, is_local in tables:
+        holders = parse_node_names(copies, "the nodes of a Mnesia table")
+        on_disk = holders - parse_node_names(ram_copies, "the nodes of a Mnesia table")
+        # A running node does not load its copy while a stopped node may have a newer one.
+        if reads_from == "nowhere" and is_local != "true":
+            yield from ((node, str(table)) for node in holders - running)
+        elif is_local == "true" or on_disk.isdisjoint(running):
+            yield from ((node, str(table)) for node in on_disk - running)

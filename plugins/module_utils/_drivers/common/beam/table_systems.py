@@ -51,6 +51,7 @@ MNESIA = EmbeddedDatabase(
         "mnesia:delete_schema([node()]), mnesia:start() and mnesia:change_config(extra_db_nodes, [Member]) on it. "
         "To keep it joined after a restart, run mnesia:change_table_copy_type(schema, node(), disc_copies) too"
     ),
+    to_forget="[mnesia:del_table_copy(schema, Node) || Node <- [{nodes}]]",
 )
 COUCHDB = EmbeddedDatabase(
     "CouchDB",

@@ -6,6 +6,7 @@
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import (
+    COUCHDB,
     MNESIA,
     RABBITMQ,
 )
@@ -31,16 +32,18 @@ STATIC = {
     ("answer", "table"),
     [
         (Atom("false"), None),
-        ((Atom("mnesia"), [Atom("b@x")], []), EmbeddedDatabaseReport(MNESIA)),
+        ((Atom("mnesia"), [Atom("b@x")], [], []), EmbeddedDatabaseReport(MNESIA)),
         (
-            (Atom("mnesia"), [Atom("b@x"), Atom("c@x")], [Atom("a@x"), Atom("b@x")]),
+            (Atom("mnesia"), [Atom("b@x"), Atom("c@x")], [Atom("a@x"), Atom("b@x")], Atom("unknown")),
             EmbeddedDatabaseReport(MNESIA, side=A | B, apart=C, members=A | B | C),
         ),
-        ((Atom("mnesia"), [], []), None),
+        ((Atom("mnesia"), [], [], []), None),
         (
-            (Atom("mnesia"), [], [Atom("a@x")]),
-            EmbeddedDatabaseReport(MNESIA, side=A, is_ignored=True, members=A, is_local=True),
+            (Atom("mnesia"), [], [Atom("a@x")], []),
+            EmbeddedDatabaseReport(MNESIA, side=A, is_ignored=True, members=A, is_local=True, sole_copies=frozenset()),
         ),
+        ((Atom("mem3_nodes"), [Atom("a@x")]), EmbeddedDatabaseReport(COUCHDB, is_ignored=True, members=A)),
+        ((Atom("mem3_nodes"), []), None),
         ([], EmbeddedDatabaseReport(RABBITMQ)),
         ([Atom("app@10.0.0.2")], EmbeddedDatabaseReport(RABBITMQ, frozenset({"app@10.0.0.2"}))),
         (Atom("unknown"), EmbeddedDatabaseReport(RABBITMQ, None)),
@@ -50,10 +53,52 @@ def test_reply_to_the_check_for_rabbitmq_and_mnesia_is_parsed(answer, table) -> 
     assert parse_table_report(answer) == table
 
 
-@pytest.mark.parametrize("answer", [None, 1, Atom("true"), b"mnesia", [1], (Atom("mnesia"),), [Atom("a\nb")]])
+@pytest.mark.parametrize(
+    "answer",
+    [
+        None,
+        1,
+        Atom("true"),
+        b"mnesia",
+        [1],
+        (Atom("mnesia"),),
+        (Atom("mnesia"), []),
+        (Atom("mem3_nodes"), [], [], []),
+        [Atom("a\nb")],
+    ],
+)
 def test_malformed_reply_to_the_check_for_rabbitmq_and_mnesia_is_an_error(answer) -> None:
     with pytest.raises(UnreachableError):
         parse_table_report(answer)
+
+
+@pytest.mark.parametrize(
+    ("copies", "in_memory", "reads_from", "is_local", "holders"),
+    [
+        pytest.param("abc", "", "a@x", "false", "", id="on every disk"),
+        pytest.param("abc", "abc", "a@x", "false", "", id="in every node's memory"),
+        pytest.param("bc", "c", "nowhere", "false", "bc", id="only on stopped nodes"),
+        pytest.param("ab", "", "nowhere", "false", "b", id="not loaded, because a newer copy may exist"),
+        pytest.param("abc", "ac", "a@x", "false", "b", id="on one disk"),
+        pytest.param("abc", "c", "a@x", "true", "b", id="local content"),
+        pytest.param("bc", "c", "nowhere", "true", "b", id="local content of other nodes"),
+    ],
+)
+def test_stopped_mnesia_node_holds_a_sole_copy_unless_a_running_node_replaces_it(
+    copies, in_memory, reads_from, is_local, holders
+) -> None:
+    def nodes(letters):
+        return [Atom(f"{one}@x") for one in letters]
+
+    row = (Atom("orders"), nodes(copies), nodes(in_memory), Atom(reads_from), Atom(is_local))
+    report = parse_table_report((Atom("mnesia"), nodes("bc"), nodes("a"), [row]))
+    assert report.sole_copies == {(node, "orders") for node in nodes(holders)}
+
+
+@pytest.mark.parametrize("tables", [1, [1], [(Atom("t"), [], [], Atom("a@x"))], [(Atom("t"), [], [], 1, 2, 3)]])
+def test_malformed_list_of_mnesia_tables_is_an_error(tables) -> None:
+    with pytest.raises(UnreachableError):
+        parse_table_report((Atom("mnesia"), [Atom("b@x")], [Atom("a@x")], tables))
 
 
 def test_mesh_only_option_skips_the_check_for_couchdb_only() -> None:

@@ -140,6 +140,28 @@ def test_nodes_of_a_shared_mnesia_schema_are_compared_with_the_source(views, fau
     assert [fault in one for one in found] == [True] * bool(fault)
 
 
+def test_advice_for_an_unlisted_member_depends_on_whether_it_runs_and_what_it_holds() -> None:
+    def advice(links, on_a=(), on_b=()):
+        a, b = (schema("abcde", "ab", sole_copies=one and frozenset(one)) for one in (on_a, on_b))
+        seen = lettered(links, a=a, b=b)
+        found = compare_member_lists(
+            listing("ab"), replace(seen, views={one: seen.views[one] for one in "ab"}), lambda _name: False
+        )
+        return [tuple(one.partition(" has ")[2].split(", which the source does not list: ")) for one in found]
+
+    running, empty, holder = advice("abc", on_b={("c", "mail"), ("e", "orders")})
+    assert running == ("c", MNESIA.to_leave)
+    assert (empty[0], "only copy. If" in empty[1], empty[1].endswith("Node <- ['d']]")) == ("d", True, True)
+    assert (holder[0], "only copy of orders. Start" in holder[1], holder[1].endswith("Node <- ['e']]")) == (
+        "e",
+        True,
+        True,
+    )
+    ((_names, for_all),) = advice("ab")
+    assert for_all.endswith("Node <- ['c', 'd', 'e']]")
+    assert [text for _names, text in advice("ab", on_a=None)] == [MNESIA.to_leave]
+
+
 def test_member_lists_are_compared_only_for_ready_listed_nodes() -> None:
     seen = lettered("abc", a=schema("ab"), b=schema("ab"), c=schema("c"))
     starting = Discovery.complete([Node("a"), Node("b"), Node("c", state=NOT_READY)])
