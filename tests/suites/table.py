@@ -78,7 +78,7 @@ _khepri = Suite(
         # test_rabbitmq_mnesia_settings.py tests features that this release lacks.
         *(
             f"system/rabbitmq/test_rabbitmq_{part}.py"
-            for part in ("rolling", "settings", "advice", "replacement", "tolerance")
+            for part in ("rolling", "settings", "definitions", "advice", "replacement", "tolerance")
         ),
         "system/erlang/test_member_tables.py",
         "faults/test_rabbitmq.py",

@@ -237,6 +237,24 @@ class Rabbit(Beam):
             self.eval(f"application:set_env(rabbit, {key}, persistent_term:get({{saved, {key}}}))")
 
     @contextmanager
+    def booted_with(self, **settings: str) -> Generator[None]:
+        """Start RabbitMQ again, empty, with more settings in its configuration file. The values are Erlang terms."""
+        configuration = self.home / self.address / "rabbitmq.config"
+        usual = configuration.read_text()
+        more = "".join(f"{{{key}, {value}}}, " for key, value in settings.items())
+        configuration.write_text(usual.replace("[{rabbit, [", f"[{{rabbit, [{more}"))
+        try:
+            self.park()
+            self.renew()
+            assert self.runs(), "RabbitMQ does not start with these settings"
+            yield
+        finally:
+            configuration.write_text(usual)
+            self._eval_or_kill(
+                f"[application:unset_env(rabbit, K, [{{persistent, true}}]) || K <- [{', '.join(settings)}]]"
+            )
+
+    @contextmanager
     def memory_alarm(self, is_waited_for: bool = False) -> Generator[None]:
         """Raise an alarm. By default, runs in this process save the time that they would wait for its end."""
         self.eval("vm_memory_monitor:set_vm_memory_high_watermark({absolute, 1})")
@@ -264,6 +282,18 @@ class Rabbit(Beam):
         for plugin in plugins:
             (directory,) = _installed_plugins().glob(f"{plugin}-*")
             assert self.eval(f'code:add_pathz("{directory}/ebin")') == "true"
+
+    def enable_management(self, load_definitions: str) -> None:
+        """Restart RabbitMQ with the management plugin, which imports the file in this Erlang string."""
+        listener = f'[{{ip, "{self.address}"}}, {{port, {free_port(self.address)}}}]'
+        settings = f"{{rabbitmq_management, [{{tcp_config, {listener}}}, {{load_definitions, {load_definitions}}}]}}"
+        configuration = self.home / self.address / "rabbitmq.config"
+        configuration.write_text(configuration.read_text().replace("[{rabbit, [", f"[{settings}, {{rabbit, ["))
+        self.eval(f'os:putenv("RABBITMQ_PLUGINS_DIR", "{_installed_plugins()}")')
+        self.eval('os:putenv("RABBITMQ_ENABLED_PLUGINS", "rabbitmq_management")')
+        self.stop_app()
+        self.start_app()
+        assert self.eval("lists:member(rabbitmq_management, rabbit_plugins:active())") == "true"
 
     def has_shovel(self) -> bool:
         return self.eval("rabbit_direct:list_local()") != "[]"

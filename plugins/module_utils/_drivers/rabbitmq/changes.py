@@ -23,7 +23,7 @@ from .change_results import FailedOrUnknown, data_loss_failure, is_already_forgo
 from .cluster_queries import ClusterQueries
 from .generated_scripts import ADD_REPLICAS, FORGET, FORGET_EMPTIED, HAND_ON, JOIN, REMOVE_REPLICAS
 from .layout import NodesGroupedByCluster
-from .messages import describe_blocked_hand_on
+from .messages import describe_blocked_hand_on, describe_definitions_left_out
 from .options import CHANGE_TIMEOUT
 from .releases import find_untested
 from .replies import KHEPRI, RUNNING, RabbitNodeStatus, parse_hand_on_obstacles, parse_queue_names
@@ -87,6 +87,10 @@ class MembershipChanger:
             problem = problem or await self._join_cluster(node, member, layout)
             if problem:
                 return problem
+            lone = layout.responding[node]
+            self.warnings += describe_definitions_left_out(
+                node, layout.imports_that_differ(lone), layout.users_with_own_password(lone)
+            )
         running = layout.running_member_names | {node}
         grows = self._grow and node not in layout.drained_members
         inputs = {"listed": member.members | {node}, "store": Atom(member.store), "grow": grows}

@@ -106,6 +106,10 @@ F@current_nodes = fun (Queue, Running, Timeout) -> case F@is_stream(Queue) of tr
 F@current_in_stream(amqqueue:get_pid(Queue), Running, Timeout); false -> F@current_in_raft(element(1,
 amqqueue:get_pid(Queue)), Running, Timeout) end end,
 
+F@default_users = fun () -> code:ensure_loaded(rabbit_db_vhost_defaults), case
+erlang:function_exported(rabbit_db_vhost_defaults, list_users, 1) of true -> [{Host, User} || Host <-
+rabbit_vhost:list_names(), User <- rabbit_db_vhost_defaults:list_users(Host)]; false -> [] end end,
+
 F@definition = fun (Kind, Name, Value) -> {Kind, Name, erlang:phash2(F@canonical(Value), 1 bsl 32)} end,
 
 F@definitions = fun () -> F@virtual_host_definitions() ++ F@user_definitions() ++ F@passwords() ++
@@ -169,6 +173,12 @@ Timeout) end,
 
 F@field = fun (Key, Properties) -> proplists:get_value(Key, Properties) end,
 
+F@file_entries = fun (Documents) -> fun(Category) -> [Entry || #{Category := [_ | _] = Entries} <- Documents, #{} =
+Entry <- Entries] end end,
+
+F@files_at = fun (Path) -> case file:list_dir(Path) of {ok, Names} -> [filename:join(Path, Name) || Name <- Names]; _ ->
+[Path] end end,
+
 F@find_or_elect_leader = fun (RaName, Nodes, MayRepair) -> Servers = [{RaName, Node} || Node <- Nodes, {Index, _} <-
 [F@raft_position(RaName, Node, 1000)], Index > 0], case Servers =/= [] andalso ra:members(Servers, 1000) of {error, _}
 -> MayRepair andalso (catch ra:trigger_election(hd(Servers), 1000)), ra:members(Servers, 1000); Reply -> Reply end end,
@@ -195,6 +205,10 @@ F@has_db_cluster = fun () -> erlang:function_exported(rabbit_db_cluster, join, 2
 
 F@has_empty_log = fun (Server) -> F@log_state(Server) =:= empty end,
 
+F@has_password = fun (User, Text) -> try <<Salt:4/binary, Hash/binary>> = internal_user:get_password_hash(User), Hash
+=:= rabbit_password:salted_hash(rabbit_auth_backend_internal:hashing_module_for_user(User), Salt, Text) catch _:_ ->
+false end end,
+
 F@has_quorum = fun (Queue, Survey) -> F@spare_voters(Queue, Survey) >= 0 end,
 
 F@has_quorum_without = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, Survey) -- [Node]) >
@@ -208,6 +222,20 @@ F@has_replica_on = fun (Node, Queue) -> lists:member(Node, F@replica_nodes(Queue
 F@has_vote = fun (RaName, Node, Timeout) -> case erlang:function_exported(ra, key_metrics, 1) of true -> case
 rpc:call(Node, ra, key_metrics, [{RaName, Node}], Timeout) of #{} = Metrics -> maps:get(membership, Metrics, voter) =:=
 voter; {badrpc, {'EXIT', {undef, _}}} -> true; _ -> false end; false -> true end end,
+
+F@import_all = fun () -> rabbit_definitions:maybe_load_definitions(rabbitmq_management, load_definitions),
+rabbit_definitions:maybe_load_definitions() end,
+
+F@import_deferred_queues = fun () -> Existing = [{VHost, Name} || Queue <- F@all_queues(), {resource, VHost, _, Name} <-
+[amqqueue:get_name(Queue)]], Size = rabbit_nodes:target_cluster_size_hint(), case Size > 1 andalso
+rabbit_nodes:total_count() =:= Size andalso F@read_files() of false -> ok; [] -> Existing =:= [] andalso F@import_all();
+Documents -> Entries = F@file_entries(Documents), Wanted = [{VHost, Name} || #{<<"vhost">> := VHost, <<"name">> := Name}
+<- Entries(queues)], Deferred = #{<<"queues">> => Entries(queues), <<"bindings">> => Entries(bindings)}, Wanted =/= []
+andalso Wanted -- Existing =:= Wanted andalso rabbit_definitions:import_parsed(Deferred) end end,
+
+F@imported = fun (Definitions) -> Named = maps:from_list([{Key, true} || Key <-
+F@names_in_files(F@file_entries(F@read_files()))]), [Definition || {Kind, Name, _} = Definition <- Definitions,
+is_map_key({Kind, Name}, Named)] end,
 
 F@is_deleted_with_consumers = fun (Queue) -> amqqueue:is_auto_delete(Queue) andalso amqqueue:get_exclusive_owner(Queue)
 =:= none end,
@@ -311,6 +339,22 @@ lists:member(Node, Running)], case lists:partition(fun(Node) -> lists:member(Nod
 []} -> F@why_no_mirror(Queue, Leader, Members -- [Leader]); {[], _} -> unsynchronised; {_, []} -> synchronised; _ ->
 mirror_behind end; false -> none end end,
 
+F@names_in_files = fun (Entries) -> Names = fun(Category, Keys) -> [{Entry, Parts} || Entry <- Entries(Category), Parts
+<- [[maps:get(Key, Entry, none) || Key <- Keys]], lists:all(fun erlang:is_binary/1, Parts)] end, KeysOf = fun(Key,
+Entry) -> [Inner || #{Key := #{} = Map} <- [Entry], Inner <- maps:keys(Map)] end, [{Kind, Name} || {VHost, [Name]} <-
+Names(vhosts, [<<"name">>]), Kind <- [<<"virtual host">> | [<<Key/binary, " of virtual host">> || Key <-
+maps:keys(VHost) ++ KeysOf(<<"metadata">>, VHost)]]] ++ [{Kind, Name} || {User, [Name]} <- Names(users, [<<"name">>]),
+Kind <- [<<"user">>, <<"password">> | [<<Key/binary, " limit of user">> || Key <- KeysOf(<<"limits">>, User)]]] ++
+[{<<"global parameter">>, Name} || {_, [Name]} <- Names(global_parameters, [<<"name">>])] ++ [{Kind, F@qualified(Name,
+VHost)} || {Kind, Category, Key} <- [{<<"permissions of">>, permissions, <<"user">>}, {<<"policy">>, policies,
+<<"name">>}, {<<"exchange">>, exchanges, <<"name">>}, {<<"queue">>, queues, <<"name">>}, {<<"stream">>, queues,
+<<"name">>}], {_, [Name, VHost]} <- Names(Category, [Key, <<"vhost">>])] ++ [{Component, F@qualified(Name, VHost)} ||
+{_, [Component, Name, VHost]} <- Names(parameters, [<<"component">>, <<"name">>, <<"vhost">>])] ++
+[{<<"topic permissions of">>, F@qualified(F@qualified(User, Exchange), VHost)} || {_, [User, Exchange, VHost]} <-
+Names(topic_permissions, [<<"user">>, <<"exchange">>, <<"vhost">>])] ++ [{<<"binding">>, F@qualified(<<Source/binary,
+" -> ", Target/binary>>, VHost)} || {_, [Source, Target, VHost]} <- Names(bindings, [<<"source">>, <<"destination">>,
+<<"vhost">>])] end,
+
 F@needs_majority = fun (Queue) -> F@is_quorum_queue(Queue) orelse F@is_stream(Queue) end,
 
 F@node_cleanup = fun () -> Formation = application:get_env(rabbit, cluster_formation, []), Cleanup =
@@ -348,11 +392,13 @@ F@field(vhost, One)), F@field(value, One)) || One <- rabbit_runtime_parameters:l
 [F@definition(<<"global parameter">>, F@canonical(F@field(name, One)), F@field(value, One)) || One <-
 rabbit_runtime_parameters:list_global(), not lists:member(F@field(name, One), Internal)] end,
 
-F@passwords = fun () -> Default = F@configured(default_user), Login = [{password, F@configured(default_pass)}],
-[F@definition(<<"password">>, Name, internal_user:get_password_hash(User)) || not
-rabbit_definitions:has_configured_definitions_to_load(), Listed <- rabbit_auth_backend_internal:list_users(), Name <-
-[F@field(user, Listed)], Name =/= Default orelse element(1, rabbit_auth_backend_internal:user_login_authentication(Name,
-Login)) =/= ok, {ok, User} <- [rabbit_auth_backend_internal:lookup_user(Name)]] end,
+F@passwords = fun () -> InFiles = [{Name, Text} || #{<<"name">> := Name, <<"password">> := Text} <-
+(F@file_entries(F@read_files()))(users)], Configured = [{F@configured(default_user), F@configured(default_pass)} |
+InFiles] ++ [{Name, maps:get(password, User, <<>>)} || {_, #{name := Name} = User} <- F@default_users()], [case
+lists:any(fun(Text) -> F@has_password(User, Text) end, [<<>> | proplists:get_all_values(Name, Configured)]) of true ->
+{<<"password">>, Name, 0}; false -> F@definition(<<"password">>, Name, internal_user:get_password_hash(User)) end ||
+Listed <- rabbit_auth_backend_internal:list_users(), Name <- [F@field(user, Listed)], {ok, User} <-
+[rabbit_auth_backend_internal:lookup_user(Name)]] end,
 
 F@pending_entry = fun (What, Queue) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), [What, VHost, Name] end,
 
@@ -424,6 +470,11 @@ Candidates =/= [] andalso erlang:monotonic_time(millisecond) < Deadline of true 
 Free]) of [] -> {{Queue, [], Bytes}, Loads}; [{_, {Count, First, Free}} | _] = Ranked -> {{Queue, [Heir || {_, {_, Heir,
 _}} <- Ranked], Bytes}, lists:keyreplace(First, 2, Loads, {Count + 1, First, Free - Bytes})} end end,
 
+F@read_files = fun () -> Source = application:get_env(rabbit, definitions, []), Paths = [application:get_env(rabbit,
+load_definitions, none), application:get_env(rabbitmq_management, load_definitions, none) | [Path || is_list(Source),
+{local_path, Path} <- Source]], [Document || Path <- Paths, Path =/= none, File <- F@files_at(Path), {ok, Body} <-
+[file:read_file(File)], {ok, #{} = Document} <- [try rabbit_definitions:decode(Body) catch _:_ -> error end]] end,
+
 F@remove_from_raft_group = fun (Node, [{RaName, _} | _] = Servers) -> F@wait_until(fun() -> case ra:members(Servers) of
 {ok, Current, Leader} -> not lists:member({RaName, Node}, Current) orelse element(1, ra:remove_member(Leader, {RaName,
 Node})) =:= ok; _ -> false end end) end,
@@ -491,6 +542,16 @@ F@replica_nodes(Queue) -- [Node], MayRepair) of {ok, Servers, {_, LeaderNode} = 
 Node}, Servers), F@raft_position(RaName, LeaderNode, 1000)} of {false, _} -> not_member; {true, {Index, _}} ->
 F@append_entry(amqqueue:set_pid(Queue, Leader)), {filling, Queue, {RaName, Node}, Index}; {true, none} -> pending end; _
 -> pending end end,
+
+F@start_without_import = fun (Node, Timeout) -> rpc:call(Node, application, ensure_all_started, [rabbitmq_prelaunch],
+Timeout), Empty = case rpc:call(Node, os, type, [], Timeout) of {unix, _} -> "/dev/null"; _ -> none end, Source = [Item
+|| Empty =/= none, Item <- [{import_backend, local_filesystem}, {local_path, Empty}]], Settings = [{App, Key,
+Configured, Instead} || {App, Key, Instead} <- [{rabbit, load_definitions, Empty}, {rabbit, definitions, Source},
+{rabbitmq_management, load_definitions, Empty}], {ok, Configured} <- [rpc:call(Node, application, get_env, [App, Key],
+Timeout)], Configured =/= none, Configured =/= []], Set = fun(App, Key, Value) -> rpc:call(Node, application, set_env,
+[App, Key, Value, [{persistent, true}]], Timeout) end, [Set(App, Key, Instead) || {App, Key, _, Instead} <- Settings],
+Result = rpc:call(Node, rabbit, start, [], Timeout), [Set(App, Key, Configured) || {App, Key, Configured, _} <-
+Settings], Result end,
 
 F@stop_costs = fun (Queue, Members, Running, Timeout) -> Leader = amqqueue:qnode(Queue), IsOnlyCopy = [Node || Node <-
 F@replica_nodes(Queue), lists:member(Node, Running)] =:= [Leader], Costs = case lists:member(Leader, Running) andalso
@@ -652,8 +713,9 @@ Consumed) end, F@main(Script@inputs)
 """)
 
 CLUSTER_DEFINITIONS = _link(r"""
-F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions F@configured F@passwords
-F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
+F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions F@file_entries F@files_at
+F@read_files F@configured F@default_users F@has_password F@passwords F@parameter_definitions F@queue_properties
+F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
 
 F@main = fun (#{}) -> F@definitions() end, F@main(Script@inputs)
 """)
@@ -694,9 +756,9 @@ F@unlisted_replicas F@replica_problems F@survey_replicas F@queue_label F@replica
 F@can_restore_replica F@spare_voters F@has_quorum F@survives F@call_if_connected F@delayed_exchanges F@retained_tables
 F@retained_messages F@plugin_data F@queues_at_risk F@has_replica_on F@poll F@wait_until F@pending_replicas
 F@replacements_of F@save_pending_replicas F@add_pending_replicas F@pending_entry F@count_before_hand_on
-F@delete_stream_replica F@raft_servers F@remove_from_raft_group F@has_db_cluster F@stream_coordinators
-F@drop_pending_replicas F@find_queue F@find_quorum_queue F@drain F@client_plugins F@begin_maintenance F@listeners
-F@kill_clients F@kill_until_none_is_left F@disconnect_clients F@end_maintenance
+F@delete_stream_replica F@raft_servers F@remove_from_raft_group F@has_db_cluster F@start_without_import
+F@stream_coordinators F@drop_pending_replicas F@find_queue F@find_quorum_queue F@drain F@client_plugins
+F@begin_maintenance F@listeners F@kill_clients F@kill_until_none_is_left F@disconnect_clients F@end_maintenance
 
 F@is_accepted = fun ({Kind, VHost, Name}, AcceptedLoss) -> lists:member(<<Kind/binary, ":", VHost/binary, "/",
 Name/binary>>, AcceptedLoss) end, F@queues_to_preserve = fun (Node, AcceptedLoss) -> [Queue || Queue <- F@all_queues(),
@@ -725,7 +787,7 @@ end, F@reset_node = fun (Node, Timeout) -> case erlang:function_exported(rabbit_
 rabbit_db, reset, [], Timeout); false -> rpc:call(Node, rabbit_mnesia, reset, [], Timeout) end end, F@reset_and_forget =
 fun (Node, Store, Timeout) -> case rpc:call(Node, rabbit, stop, [], Timeout) of ok -> case F@reset_node(Node, Timeout)
 of ok -> F@forget_node(Node, Store, Timeout); {badrpc, nodedown} -> F@forget_node(Node, Store, Timeout); ResetError ->
-rpc:call(Node, rabbit, start, [], Timeout), ResetError end; StopError -> {not_stopped, StopError} end end,
+F@start_without_import(Node, Timeout), ResetError end; StopError -> {not_stopped, StopError} end end,
 F@remove_from_coordinator = fun (_, []) -> true; (Node, Coordinators) ->
 erlang:function_exported(rabbit_stream_coordinator, forget_node, 1) andalso rabbit_stream_coordinator:forget_node(Node),
 F@remove_from_raft_group(Node, Coordinators) end, F@drop_entries_of = fun (NodeName) -> F@drop_pending_replicas([Entry
@@ -814,11 +876,13 @@ Grown, WithSpare, Survey, Grow); {_, _, _, Obstacles} -> {blocked, Obstacles} en
 
 JOIN = _link(r"""
 F@with_change_lock F@poll F@wait_until F@detach_metadata_store F@drain F@client_plugins F@begin_maintenance F@listeners
-F@kill_clients F@kill_until_none_is_left F@disconnect_clients F@has_db_cluster F@qualified F@all_queues F@mirror_nodes
-F@replica_nodes F@is_quorum_queue F@is_stream F@log_state F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream
-F@is_idle F@queue_label F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data
-F@local_data F@fingerprints F@canonical F@definition F@virtual_host_definitions F@field F@user_definitions F@configured
-F@passwords F@parameter_definitions F@queue_properties F@topology_definitions F@definitions F@end_maintenance
+F@kill_clients F@kill_until_none_is_left F@disconnect_clients F@has_db_cluster F@canonical F@definition
+F@virtual_host_definitions F@field F@qualified F@user_definitions F@file_entries F@files_at F@read_files F@configured
+F@default_users F@has_password F@passwords F@parameter_definitions F@queue_properties F@all_queues F@is_stream
+F@queue_label F@topology_definitions F@definitions F@fingerprints F@names_in_files F@imported F@mirror_nodes
+F@replica_nodes F@is_quorum_queue F@log_state F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream F@is_idle
+F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@local_data
+F@start_without_import F@import_all F@import_deferred_queues F@end_maintenance
 
 F@with_same_limits = fun (Work, Timeout) -> ReadDisk = fun() -> rpc:call(node(), rabbit_disk_monitor,
 get_disk_free_limit, [], Timeout) end, ReadMemory = fun() -> rpc:call(node(), vm_memory_monitor,
@@ -835,45 +899,54 @@ F@forget_this_node = fun (Seed, Timeout) -> Result = case F@has_db_cluster() of 
 rabbit_db_cluster, forget_member, [node(), false], Timeout); false -> rpc:call(Seed, rabbit_mnesia, forget_cluster_node,
 [node(), false], Timeout) end, case Result of {error, {not_a_cluster_node, _}} -> ok; _ -> Result end end,
 F@join_cluster = fun (Seed) -> case F@has_db_cluster() of true -> rabbit_db_cluster:join(Seed, disc); false ->
-rabbit_mnesia:join_cluster(Seed, disc) end end, F@while_stopped = fun (Work) -> rabbit:stop(), try Work() after
-rabbit:start() end end, F@if_ok = fun (ok, Next) -> Next(); (Error, _) -> Error end, F@forget_and_join = fun
-(MajorVersion, IsListed, Seed, Timeout, CheckAgainAndJoin) -> Forget = fun() -> F@forget_this_node(Seed, Timeout) end,
-Join = fun() -> F@join_cluster(Seed) end, case {MajorVersion, IsListed} of {$3, false} -> F@while_stopped(Join); {$3,
-true} -> F@while_stopped(fun() -> F@if_ok(Forget(), Join) end); {_, true} -> F@if_ok(F@while_stopped(Forget),
-CheckAgainAndJoin); {_, false} -> Join() end end, F@join_if_empty = fun F@join_if_empty(Seed, IsListed, Compared,
+rabbit_mnesia:join_cluster(Seed, disc) end end, F@start_again = fun () -> case
+rabbit_definitions:has_configured_definitions_to_load() of true -> ok = F@start_without_import(node(), infinity),
+F@wait_until(fun() -> F@own_members() =/= [] end), case F@own_members() of [_] -> F@import_all(); _ ->
+F@import_deferred_queues() end; false -> rabbit:start() end end, F@while_stopped = fun (Work) -> rabbit:stop(), try
+Work() after F@start_again() end end, F@if_ok = fun (ok, Next) -> Next(); (Error, _) -> Error end, F@forget_and_join =
+fun (MajorVersion, IsListed, Seed, Timeout, CheckAgainAndJoin) -> Forget = fun() -> F@forget_this_node(Seed, Timeout)
+end, Join = fun() -> F@join_cluster(Seed) end, case {MajorVersion, IsListed} of {$3, false} -> F@while_stopped(Join);
+{$3, true} -> F@while_stopped(fun() -> F@if_ok(Forget(), Join) end); {_, true} -> F@if_ok(F@while_stopped(Forget),
+CheckAgainAndJoin); {_, false} -> case rabbit_definitions:has_configured_definitions_to_load() of true ->
+F@while_stopped(Join); false -> Join() end end end, F@join_if_empty = fun F@join_if_empty(Seed, IsListed, Compared,
 Timeout) -> {ok, [MajorVersion | _]} = application:get_key(rabbit, vsn), Maintenance = F@begin_maintenance(node(),
 Timeout), try Disconnected = F@disconnect_clients(node(), Maintenance, Timeout), F@wait_until(fun() -> F@own_members()
-=/= [] end), case {Disconnected, F@own_members(), F@local_data(), F@fingerprints(F@definitions()) -- Compared} of {ok,
-[_], [], []} -> F@delete_raft_servers(), F@forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() ->
-F@join_if_empty(Seed, false, Compared, Timeout) end); {ok, [_], _, _} -> not_empty; {ok, [_, _ | _], _, _} -> not_alone;
-{ok, _, _, _} -> no_members; {Error, _, _, _} -> Error end after try F@end_maintenance(node(), Maintenance, Timeout)
-catch _:_ -> ok end end end, F@main = fun (#{seed := Seed, members := Members, is_listed := IsListed, compared :=
-Compared, timeout := Timeout}) -> F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true ->
-F@with_same_limits(fun() -> F@join_if_empty(Seed, IsListed, Compared, Timeout) end, Timeout); false -> store_not_ready
-end end) end, F@main(Script@inputs)
+=/= [] end), Definitions = F@definitions(), Changed = F@fingerprints(Definitions -- F@imported(Definitions)) --
+Compared, case {Disconnected, F@own_members(), F@local_data(), Changed} of {ok, [_], [], []} -> F@delete_raft_servers(),
+F@forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() -> F@join_if_empty(Seed, false, Compared, Timeout) end);
+{ok, [_], _, _} -> not_empty; {ok, [_, _ | _], _, _} -> not_alone; {ok, _, _, _} -> no_members; {Error, _, _, _} ->
+Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end, F@main = fun (#{seed :=
+Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
+F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true -> F@with_same_limits(fun() ->
+F@join_if_empty(Seed, IsListed, Compared, Timeout) end, Timeout); false -> store_not_ready end end) end,
+F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
-F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions F@configured
-F@passwords F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions
-F@definitions F@mirror_nodes F@replica_nodes F@is_quorum_queue F@log_state F@has_empty_log F@is_idle_quorum_queue
+F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions F@file_entries
+F@files_at F@read_files F@configured F@default_users F@has_password F@passwords F@parameter_definitions
+F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions F@names_in_files
+F@imported F@mirror_nodes F@replica_nodes F@is_quorum_queue F@log_state F@has_empty_log F@is_idle_quorum_queue
 F@is_empty_stream F@is_idle F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data
 F@local_data F@fingerprints
 
 F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
-rabbit_queue_type:default_alias(); false -> classic end end, F@default_definitions = fun () -> {ok, VHost} =
-application:get_env(rabbit, default_vhost), {ok, User} = application:get_env(rabbit, default_user), {ok, Tags} =
-application:get_env(rabbit, default_user_tags), {ok, [Configure, Write, Read]} = application:get_env(rabbit,
-default_permissions), Grant = [{configure, Configure}, {write, Write}, {read, Read}, {user, User}, {vhost, VHost}],
-ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit, cluster_name, <<>>)),
-[F@definition(<<"virtual host">>, VHost, []), F@definition(<<"description of virtual host">>, VHost,
-<<"Default virtual host">>), F@definition(<<"user">>, User, Tags), F@definition(<<"permissions of">>, F@qualified(User,
-VHost), Grant), F@definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
+rabbit_queue_type:default_alias(); false -> classic end end, F@user_with_permissions = fun ({VHost, #{name := Name, tags
+:= Tags} = User}) -> Grant = maps:merge(maps:with([configure, write, read], User), #{user => Name, vhost => VHost}),
+[F@definition(<<"user">>, Name, Tags), F@definition(<<"permissions of">>, F@qualified(Name, VHost), Grant)] end,
+F@default_definitions = fun () -> {ok, VHost} = application:get_env(rabbit, default_vhost), {ok, User} =
+application:get_env(rabbit, default_user), {ok, Tags} = application:get_env(rabbit, default_user_tags), {ok, [Configure,
+Write, Read]} = application:get_env(rabbit, default_permissions), Default = #{name => User, tags => Tags, configure =>
+Configure, write => Write, read => Read}, ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit,
+cluster_name, <<>>)), [F@definition(<<"virtual host">>, VHost, []), F@definition(<<"description of virtual host">>,
+VHost, <<"Default virtual host">>), F@definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
 F@definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rabbit, cluster_tags, [])) |
 [F@definition(<<"default_queue_type of virtual host">>, Name, F@default_queue_type()) || Name <-
-rabbit_vhost:list_names()]] end, F@main = fun (#{store := Store}) -> case F@members(Store) of [_] -> Definitions =
-F@definitions(), {lists:sublist(F@local_data(), 10), Definitions -- F@default_definitions(),
-F@fingerprints(Definitions)}; [_, _ | _] -> joined; _ -> no_members end end, F@main(Script@inputs)
+rabbit_vhost:list_names()]] ++ lists:flatmap(F@user_with_permissions, [{VHost, Default} | F@default_users()]) end,
+F@main = fun (#{store := Store}) -> case F@members(Store) of [_] -> Definitions = F@definitions(), Imported =
+F@imported(Definitions), Defaults = F@default_definitions() ++ [One || {<<"password">>, _, 0} = One <- Definitions --
+Imported], {lists:sublist(F@local_data(), 10), Definitions -- Defaults, Imported, F@fingerprints(Definitions)}; [_, _ |
+_] -> joined; _ -> no_members end end, F@main(Script@inputs)
 """)
 
 MISSING_FUNCTIONS = _link(r"""

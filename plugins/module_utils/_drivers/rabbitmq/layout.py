@@ -126,12 +126,25 @@ class NodesGroupedByCluster:
         )
 
     def definitions_missing_from_cluster(self, lone: RabbitNodeStatus) -> frozenset[Definition]:
-        """Return a standalone node's definitions, except passwords, that are missing or different in the cluster."""
-        return frozenset(one for one in self._unshared(lone) if one.kind != "password")
+        """Return the definitions, except passwords, that a standalone node has, and its files and the cluster lack."""
+        return frozenset(one for one in self._unshared(lone) - lone.imported if one.kind != "password")
+
+    def imports_that_differ(self, lone: RabbitNodeStatus) -> frozenset[Definition]:
+        """Return the definitions in a standalone node's files that are missing or different in the cluster."""
+        return self._unshared(lone) & lone.imported
+
+    def users_with_own_password(self, lone: RabbitNodeStatus) -> frozenset[str]:
+        """Return the users whose password was set on a standalone node, and has another hash than in the cluster."""
+        return frozenset(one.name for one in self._unshared(lone) - lone.imported if one.kind == "password")
 
     def passwords_lost_by_joining(self, lone: RabbitNodeStatus) -> tuple[str, ...]:
-        """Return ``password:USER`` for each password of a standalone node that the cluster is not known to have."""
-        return tuple(sorted(f"password:{one.name}" for one in self._unshared(lone) if one.kind == "password"))
+        """Return ``password:USER`` for each password that was set on a standalone node, but never in the cluster.
+
+        If both sides have set a user's password, the salted hashes do not show a difference, and the cluster's counts.
+        """
+        definitions = self.reference_node_status.definitions or ()
+        set_in_cluster = {one.name for one in definitions if one.kind == "password" and one.value}
+        return tuple(f"password:{user}" for user in sorted(self.users_with_own_password(lone) - set_in_cluster))
 
     def _unshared(self, lone: RabbitNodeStatus) -> frozenset[Definition]:
         return (lone.definitions or frozenset()) - (self.reference_node_status.definitions or frozenset())

@@ -217,6 +217,21 @@ def describe_data_lost_by_joining(
     )
 
 
+def describe_definitions_left_out(node: str, imports: Collection[Definition], users: Collection[str]) -> Iterator[str]:
+    """Yield warnings about the definitions in a node's files, and the node's passwords, that its join left out."""
+    if imports:
+        names = abbreviate_names({f"{one.kind} {one.name}" for one in imports})
+        yield (
+            f"the file of definitions on {node} differs from the cluster in {names}. The join did not import the file, "
+            "but the node's next start will. Update the file, or make these changes in the cluster"
+        )
+    if users:
+        yield (
+            f"{node} now has the cluster's password for {abbreviate_names(users)}. If you had set another password on "
+            "the node, give its clients the cluster's"
+        )
+
+
 def describe_other_cluster(view: RabbitNodeStatus, main: RabbitNodeStatus, is_empty: bool) -> str:
     """Explain why a node that belongs to another cluster is not added."""
     start = f"the node is in another cluster, with {abbreviate_names(view.peers)}, and clusters are never merged"

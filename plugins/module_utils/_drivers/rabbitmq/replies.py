@@ -26,7 +26,10 @@ INACTIVE_STATES = ("absent", "stopped", "booting", "pause_minority", "pause_if_a
 
 
 class Definition(NamedTuple):
-    """A RabbitMQ definition, such as a virtual host, user, policy or queue. ``value``: a hash of its content."""
+    """A RabbitMQ definition, such as a virtual host, user, policy or queue.
+
+    ``value``: a hash of its content. It is 0 for a password that the node's configuration gives in clear text.
+    """
 
     kind: str
     name: str
@@ -119,6 +122,7 @@ class RabbitNodeStatus(View):
     ``data``: the data that a standalone node holds, such as queues with messages.
     ``has_plugin_messages``: whether ``data`` includes messages that a plugin keeps outside any queue.
     ``definitions``: users, policies and so on, or None if not queried. A standalone node omits RabbitMQ's defaults.
+    ``imported``: the definitions that a standalone node imports from its files at each start.
     ``fingerprints``: the hashes of a standalone node's definitions, used to detect changes before it joins.
     """
 
@@ -134,6 +138,7 @@ class RabbitNodeStatus(View):
     data: frozenset[str] = frozenset()
     has_plugin_messages: bool = False
     definitions: frozenset[Definition] | None = None
+    imported: frozenset[Definition] = frozenset()
     fingerprints: tuple[int, ...] = ()
 
     @property
@@ -196,7 +201,7 @@ def merge_standalone_node_data(view: RabbitNodeStatus, answer: Any) -> RabbitNod
         raise UnreachableError("the node joined a cluster while it was being queried")
     if answer == "no_members":
         raise UnreachableError("the node has no member list, as while Khepri restarts", code=Code.NO_MEMBER_LIST)
-    if not _is_tuple(answer, 3) or not isinstance(answer[2], list):
+    if not _is_tuple(answer, 4) or not isinstance(answer[3], list):
         raise UnreachableError("the node returned a malformed list of its data and definitions")
     items = [(_parse_text(kind), _parse_text(name)) for kind, name in _require_tuple_list(answer[0], 2, "data")]
     return replace(
@@ -204,7 +209,8 @@ def merge_standalone_node_data(view: RabbitNodeStatus, answer: Any) -> RabbitNod
         data=frozenset(f"{_PLUGIN_DATA_LABELS.get(kind, kind)} {name}" for kind, name in items),
         has_plugin_messages=any(kind in _PLUGIN_DATA_LABELS for kind, _name in items),
         definitions=parse_definitions(answer[1]),
-        fingerprints=tuple(answer[2]),
+        imported=parse_definitions(answer[2]),
+        fingerprints=tuple(answer[3]),
     )
 
 

@@ -40,6 +40,7 @@
 %%   If a step fails, a running node serves clients again.
 -module(forget).
 -export([main/1]).
+-import(boot_import, [start_without_import/2]).
 -import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, stream_coordinators/2, raft_servers/3,
                   remove_from_raft_group/2]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
@@ -214,7 +215,7 @@ reset_and_forget(Node, Store, Timeout) ->
                 {badrpc, nodedown} ->
                     forget_node(Node, Store, Timeout);
                 ResetError ->
-                    rpc:call(Node, rabbit, start, [], Timeout),
+                    start_without_import(Node, Timeout),
                     ResetError
             end;
         StopError ->

@@ -26,13 +26,15 @@
 %%   4. Delete this node's empty classic queues and streams, and its Ra servers.
 %%   5. If this node is still listed, stop RabbitMQ here and have the seed forget this node. RabbitMQ 4 is
 %%      started again and accepts clients, so steps 2 to 4 are repeated.
-%%   6. Join. RabbitMQ 3 must be stopped for that and is started again; RabbitMQ 4 restarts by itself.
+%%   6. Join. RabbitMQ 3 must be stopped for that and is started again. RabbitMQ 4 restarts by itself, unless that
+%%      would import the node's definitions over the cluster's.
 %%   7. Serve clients again, and restore the limits that the node had, whatever the result.
 -module(join).
 -export([main/1]).
 -import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, detach_metadata_store/1]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
--import(contents, [local_data/0, definitions/0, fingerprints/1]).
+-import(contents, [local_data/0, definitions/0, imported/1, fingerprints/1]).
+-import(boot_import, [start_without_import/2, import_all/0, import_deferred_queues/0]).
 -import(queues, [all_queues/0, is_stream/1]).
 
 main(#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
@@ -64,7 +66,9 @@ join_if_empty(Seed, IsListed, Compared, Timeout) ->
         Disconnected = disconnect_clients(node(), Maintenance, Timeout),
         %% Khepri lists no members while it restarts; see remove_replicas.erl.
         wait_until(fun() -> own_members() =/= [] end),
-        case {Disconnected, own_members(), local_data(), fingerprints(definitions()) -- Compared} of
+        Definitions = definitions(),
+        Changed = fingerprints(Definitions -- imported(Definitions)) -- Compared,
+        case {Disconnected, own_members(), local_data(), Changed} of
             {ok, [_], [], []} ->
                 delete_raft_servers(),
                 forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() ->
@@ -103,7 +107,11 @@ forget_and_join(MajorVersion, IsListed, Seed, Timeout, CheckAgainAndJoin) ->
         {$3, false} -> while_stopped(Join);
         {$3, true} -> while_stopped(fun() -> if_ok(Forget(), Join) end);
         {_, true} -> if_ok(while_stopped(Forget), CheckAgainAndJoin);
-        {_, false} -> Join()
+        {_, false} ->
+            case rabbit_definitions:has_configured_definitions_to_load() of
+                true -> while_stopped(Join);
+                false -> Join()
+            end
     end.
 
 if_ok(ok, Next) -> Next();
@@ -111,7 +119,21 @@ if_ok(Error, _) -> Error.
 
 while_stopped(Work) ->
     rabbit:stop(),
-    try Work() after rabbit:start() end.
+    try Work() after start_again() end.
+
+%% A node that is still alone imports its definitions, because the join may have failed after its reset.
+start_again() ->
+    case rabbit_definitions:has_configured_definitions_to_load() of
+        true ->
+            ok = start_without_import(node(), infinity),
+            wait_until(fun() -> own_members() =/= [] end),
+            case own_members() of
+                [_] -> import_all();
+                _ -> import_deferred_queues()
+            end;
+        false ->
+            rabbit:start()
+    end.
 
 own_members() ->
     case has_db_cluster() of

@@ -9,21 +9,25 @@
 %% Result
 %%   joined       the node has peers by now
 %%   no_members   the node has no member list
-%%   {[{Kind, Name}], [{Kind, Name, Hash}], [Fingerprint]}
-%%             up to ten items of its data, its definitions, and the fingerprints of these and of the defaults
+%%   {[{Kind, Name}], [{Kind, Name, Hash}], [{Kind, Name, Hash}], [Fingerprint]}
+%%             up to ten items of its data, its definitions, those that it imports at boot, and the fingerprints of its
+%%             definitions and of the defaults
 %% Steps
 %%   1. Check that the node lists only itself.
 %%   2. List its data, and its definitions except those that RabbitMQ creates from its configuration.
 -module(lone_node_contents).
 -export([main/1]).
 -import(cluster, [members/1]).
--import(contents, [local_data/0, definitions/0, fingerprints/1, definition/3, qualified/2]).
+-import(contents, [local_data/0, definitions/0, imported/1, fingerprints/1, definition/3, qualified/2,
+                   default_users/0]).
 
 main(#{store := Store}) ->
     case members(Store) of
         [_] ->
             Definitions = definitions(),
-            {lists:sublist(local_data(), 10), Definitions -- default_definitions(), fingerprints(Definitions)};
+            Imported = imported(Definitions),
+            Defaults = default_definitions() ++ [One || {<<"password">>, _, 0} = One <- Definitions -- Imported],
+            {lists:sublist(local_data(), 10), Definitions -- Defaults, Imported, fingerprints(Definitions)};
         [_, _ | _] ->
             joined;
         _ ->
@@ -35,16 +39,19 @@ default_definitions() ->
     {ok, User} = application:get_env(rabbit, default_user),
     {ok, Tags} = application:get_env(rabbit, default_user_tags),
     {ok, [Configure, Write, Read]} = application:get_env(rabbit, default_permissions),
-    Grant = [{configure, Configure}, {write, Write}, {read, Read}, {user, User}, {vhost, VHost}],
+    Default = #{name => User, tags => Tags, configure => Configure, write => Write, read => Read},
     ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit, cluster_name, <<>>)),
     [definition(<<"virtual host">>, VHost, []),
      definition(<<"description of virtual host">>, VHost, <<"Default virtual host">>),
-     definition(<<"user">>, User, Tags),
-     definition(<<"permissions of">>, qualified(User, VHost), Grant),
      definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
      definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rabbit, cluster_tags, []))
      | [definition(<<"default_queue_type of virtual host">>, Name, default_queue_type())
-        || Name <- rabbit_vhost:list_names()]].
+        || Name <- rabbit_vhost:list_names()]]
+        ++ lists:flatmap(fun user_with_permissions/1, [{VHost, Default} | default_users()]).
+
+user_with_permissions({VHost, #{name := Name, tags := Tags} = User}) ->
+    Grant = maps:merge(maps:with([configure, write, read], User), #{user => Name, vhost => VHost}),
+    [definition(<<"user">>, Name, Tags), definition(<<"permissions of">>, qualified(Name, VHost), Grant)].
 
 default_queue_type() ->
     case erlang:function_exported(rabbit_queue_type, default_alias, 0) of

@@ -504,15 +504,31 @@ def test_mixed_versions_cause_only_a_warning() -> None:
     assert (result.verdict, "4.0.5, 4.0.6" in result.observation.member_table.notes[0].cause) == ("whole", True)
 
 
-def test_node_joins_only_if_the_cluster_is_known_to_have_its_passwords() -> None:
+def test_join_loses_a_password_only_if_the_cluster_has_never_set_that_password() -> None:
     own, other = (frozenset({Definition("password", "guest", value)}) for value in (1, 2))
     assert planned({**clustered(A, B), **clustered(C, definitions=own)}).actions == {C: "last_copy"}
     assert planned({**clustered(A), **clustered(B, definitions=own)}).actions == {A: "connect"}
     assert planned({**clustered(A, definitions=own), **clustered(B, definitions=own)}).actions == {B: "connect"}
-    result = planned({**clustered(A, definitions=own), **clustered(B, definitions=other)})
+    assert planned({**clustered(A, definitions=own), **clustered(B, definitions=other)}).actions == {B: "connect"}
+    configured = frozenset(
+        {Definition("password", "guest", 0), Definition("password", "app", 1), ORDERS._replace(name="guest")}
+    )
+    result = planned({**clustered(A, definitions=configured), **clustered(B, definitions=other)})
     assert (result.actions, "password:guest" in result.text) == ({B: "last_copy"}, True)
     layout = NodesGroupedByCluster({**clustered(A, B), **clustered(C, definitions=own | {ORDERS})})
     assert layout.passwords_lost_by_joining(layout.responding[C]) == ("password:guest",)
+
+
+def test_definitions_that_a_node_imports_at_boot_are_not_lost_by_its_join() -> None:
+    stale = frozenset({Definition("policy", "cap in /", 1), Definition("password", "app", 1)})
+    lone = clustered(C, definitions=stale | {ORDERS}, imported=stale | {ORDERS})
+    assert planned({**clustered(A, B), **lone}).actions == {C: "connect"}
+    assert planned({**clustered(A, B), **clustered(C, definitions=stale, imported=frozenset({ORDERS}))}).actions == {
+        C: "data"
+    }
+    layout = NodesGroupedByCluster({**clustered(A, B, definitions=frozenset({ORDERS})), **lone})
+    assert layout.imports_that_differ(lone[C]) == stale
+    assert not layout.imports_that_differ(replace(lone[C], imported=frozenset()))
 
 
 def test_membership_change_fails_if_the_member_chosen_to_execute_it_has_left() -> None:
@@ -530,7 +546,7 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     view = parse_node_status(A, STATUS)
     assert (view.peers, view.down, view.release_series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
-    own = merge_standalone_node_data(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
+    own = merge_standalone_node_data(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [], [9]))
     assert (own.data, own.definitions, own.fingerprints) == (MESSAGES, {Definition("user", "ann", 7)}, (9,))
     problems = [("stopped", Atom(B), (b"queue", b"/", b"orders"))]
     replicas = parse_replica_status(([Atom(A)], problems, [(Atom(B), 7, 1)], [(Atom(A), 9)], 1, []))
@@ -548,7 +564,7 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
         ),
         (
             lambda reply: merge_standalone_node_data(parse_node_status(A, STATUS), reply),
-            ["joined", ([], [], 1), ([b"orders"], [], []), ([], [(b"user", b"ann", b"7")], [])],
+            ["joined", ([], [], [], 1), ([b"orders"], [], [], []), ([], [(b"user", b"ann", b"7")], [], [])],
         ),
         (lambda reply: merge_quorum_check_result(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
         (parse_queue_names, [[(b"queue", b"/")]]),
@@ -610,7 +626,7 @@ def test_messages_contain_no_raw_erlang_terms() -> None:
     ],
 )
 def test_remedy_for_data_on_a_standalone_node_follows_from_its_kind(kind: str, label: str, remedy: str) -> None:
-    view = merge_standalone_node_data(parse_node_status(A, STATUS), ([(kind.encode(), b"orders in /")], [], []))
+    view = merge_standalone_node_data(parse_node_status(A, STATUS), ([(kind.encode(), b"orders in /")], [], [], []))
     text = describe_data_lost_by_joining(view, (), ())
     assert f"data: {label} orders in /." in text
     assert remedy in text

@@ -4,7 +4,9 @@
 
 %% Lists what a broker holds: its data and its definitions.
 -module(contents).
--export([local_data/0, is_idle_quorum_queue/1, definitions/0, fingerprints/1, definition/3, qualified/2]).
+-export([local_data/0, is_idle_quorum_queue/1, definitions/0, imported/1, fingerprints/1, definition/3, qualified/2,
+         default_users/0]).
+-import(boot_import, [file_entries/1, read_files/0]).
 -import(plugin_data, [plugin_data/1]).
 -import(queues, [all_queues/0, is_stream/1, is_quorum_queue/1, replica_nodes/1, queue_label/1, has_empty_log/1]).
 
@@ -62,6 +64,36 @@ is_idle_quorum_queue({RaName, Node} = Server) ->
 definitions() ->
     virtual_host_definitions() ++ user_definitions() ++ passwords() ++ parameter_definitions() ++ topology_definitions().
 
+%% Return those definitions that the node's files name. A reset does not lose them, because the files stay.
+imported(Definitions) ->
+    Named = maps:from_list([{Key, true} || Key <- names_in_files(file_entries(read_files()))]),
+    [Definition || {Kind, Name, _} = Definition <- Definitions, is_map_key({Kind, Name}, Named)].
+
+names_in_files(Entries) ->
+    Names = fun(Category, Keys) ->
+        [{Entry, Parts} || Entry <- Entries(Category), Parts <- [[maps:get(Key, Entry, none) || Key <- Keys]],
+                           lists:all(fun erlang:is_binary/1, Parts)]
+    end,
+    KeysOf = fun(Key, Entry) -> [Inner || #{Key := #{} = Map} <- [Entry], Inner <- maps:keys(Map)] end,
+    [{Kind, Name} || {VHost, [Name]} <- Names(vhosts, [<<"name">>]),
+                     Kind <- [<<"virtual host">> | [<<Key/binary, " of virtual host">>
+                                                    || Key <- maps:keys(VHost) ++ KeysOf(<<"metadata">>, VHost)]]]
+        ++ [{Kind, Name} || {User, [Name]} <- Names(users, [<<"name">>]),
+                            Kind <- [<<"user">>, <<"password">> | [<<Key/binary, " limit of user">>
+                                                                   || Key <- KeysOf(<<"limits">>, User)]]]
+        ++ [{<<"global parameter">>, Name} || {_, [Name]} <- Names(global_parameters, [<<"name">>])]
+        ++ [{Kind, qualified(Name, VHost)}
+            || {Kind, Category, Key} <- [{<<"permissions of">>, permissions, <<"user">>},
+                                         {<<"policy">>, policies, <<"name">>}, {<<"exchange">>, exchanges, <<"name">>},
+                                         {<<"queue">>, queues, <<"name">>}, {<<"stream">>, queues, <<"name">>}],
+               {_, [Name, VHost]} <- Names(Category, [Key, <<"vhost">>])]
+        ++ [{Component, qualified(Name, VHost)}
+            || {_, [Component, Name, VHost]} <- Names(parameters, [<<"component">>, <<"name">>, <<"vhost">>])]
+        ++ [{<<"topic permissions of">>, qualified(qualified(User, Exchange), VHost)}
+            || {_, [User, Exchange, VHost]} <- Names(topic_permissions, [<<"user">>, <<"exchange">>, <<"vhost">>])]
+        ++ [{<<"binding">>, qualified(<<Source/binary, " -> ", Target/binary>>, VHost)}
+            || {_, [Source, Target, VHost]} <- Names(bindings, [<<"source">>, <<"destination">>, <<"vhost">>])].
+
 %% Return a number for each definition, by which a later script recognises it.
 fingerprints(Definitions) ->
     [erlang:phash2(Definition, 1 bsl 32) || Definition <- Definitions].
@@ -86,15 +118,35 @@ user_definitions() ->
                        qualified(qualified(field(user, Grant), field(exchange, Grant)), field(vhost, Grant)), Grant)
             || Grant <- rabbit_auth_backend_internal:list_topic_permissions()].
 
-%% Return the salted hash of each password, except those that the node's configuration or file of definitions sets.
+%% The hashes of equal passwords differ by their salt. So a password that the node's configuration or files give in
+%% clear text has the hash 0.
 passwords() ->
-    Default = configured(default_user),
-    Login = [{password, configured(default_pass)}],
-    [definition(<<"password">>, Name, internal_user:get_password_hash(User))
-     || not rabbit_definitions:has_configured_definitions_to_load(),
-        Listed <- rabbit_auth_backend_internal:list_users(), Name <- [field(user, Listed)],
-        Name =/= Default orelse element(1, rabbit_auth_backend_internal:user_login_authentication(Name, Login)) =/= ok,
+    InFiles = [{Name, Text} || #{<<"name">> := Name, <<"password">> := Text} <- (file_entries(read_files()))(users)],
+    Configured = [{configured(default_user), configured(default_pass)} | InFiles]
+        ++ [{Name, maps:get(password, User, <<>>)} || {_, #{name := Name} = User} <- default_users()],
+    [case lists:any(fun(Text) -> has_password(User, Text) end, [<<>> | proplists:get_all_values(Name, Configured)]) of
+         true -> {<<"password">>, Name, 0};
+         false -> definition(<<"password">>, Name, internal_user:get_password_hash(User))
+     end
+     || Listed <- rabbit_auth_backend_internal:list_users(), Name <- [field(user, Listed)],
         {ok, User} <- [rabbit_auth_backend_internal:lookup_user(Name)]].
+
+%% An exception must not leave this function, because it would contain the password.
+has_password(User, Text) ->
+    try
+        <<Salt:4/binary, Hash/binary>> = internal_user:get_password_hash(User),
+        Hash =:= rabbit_password:salted_hash(rabbit_auth_backend_internal:hashing_module_for_user(User), Salt, Text)
+    catch
+        _:_ -> false
+    end.
+
+%% Return {VHost, User} for each user that the setting default_users creates with a virtual host.
+default_users() ->
+    code:ensure_loaded(rabbit_db_vhost_defaults),
+    case erlang:function_exported(rabbit_db_vhost_defaults, list_users, 1) of
+        true -> [{Host, User} || Host <- rabbit_vhost:list_names(), User <- rabbit_db_vhost_defaults:list_users(Host)];
+        false -> []
+    end.
 
 %% RABBITMQ_DEFAULT_USER and RABBITMQ_DEFAULT_PASS override the configuration, but do not change the application's copy.
 configured(Key) ->
