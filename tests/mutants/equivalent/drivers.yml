@@ -29,12 +29,7 @@
   mutated: needed = FEWEST_PRIMARIES * ((self.replicas or False) + 1)
   reason: False equals 0.
 - file: _drivers/redis_cluster/rules.py
-  function: ShardedRules.find_data_to_give_up
-  original: 'if not (table and entry) or entry.state != DEAD or _find_nodes_without_configuration(table):'
-  mutated: 'if not (True and entry) or entry.state != DEAD or _find_nodes_without_configuration(table):'
-  reason: Without a member table, there is no entry. The check narrows the type for mypy.
-- file: _drivers/redis_cluster/rules.py
-  function: _why_primary_cannot_hand_over
+  function: ShardedRules._why_primary_cannot_hand_over
   original: 'if heir and heir in shards.desired:'
   mutated: 'if True and heir in shards.desired:'
   reason: None is never a desired node. The check narrows the type for mypy.
