@@ -16,6 +16,7 @@ from ..module_utils._results.findings import warnings_beside_report
 from ..module_utils._state.storage.jobs import export_inventories
 from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
+from ..plugin_utils._inventory.machines import describe_machines
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import (
     custom_stats,
@@ -24,6 +25,7 @@ from ..plugin_utils._report.host_outcomes import (
     host_results,
     removals_for_approval,
 )
+from ..plugin_utils._report.places import Project
 from ..plugin_utils._report.terminal import show_check, show_table
 from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.trial import wants_artifact
@@ -104,7 +106,8 @@ class ActionModule(ActionBase):
         if is_check:
             show_check(results, criteria, options["output"])
             return failure
-        written = show_table(results, options, variables, self._task.check_mode)
+        project = Project(variables, lambda hosts: describe_machines(hosts, variables, self._templar))
+        written = show_table(results, options, variables, self._task.check_mode, project)
         if failure:  # Ansible prints the whole result of a failed task
             return {**{key: value for key, value in written.items() if value}, **failure}
         return {"ansible_stats": custom_stats(results), **written}

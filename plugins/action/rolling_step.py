@@ -26,7 +26,7 @@ from ..module_utils._state.safeguards.maintenance import RUNNING, STOPPED
 from ..plugin_utils._actions.module_action import ModuleAction
 from ..plugin_utils._inventory.escaping import escape_templates
 from ..plugin_utils._inventory.machines import find_discovered_hosts
-from ..plugin_utils._report.table import TableLine, wrap_text
+from ..plugin_utils._report.lines import TableLine, wrap_text
 from ..plugin_utils._report.terminal import print_lines
 from ..plugin_utils._rolling.changes import count_changes, has_changed_since
 from ..plugin_utils._rolling.limit import check_limit

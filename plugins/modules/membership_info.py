@@ -168,6 +168,11 @@ history:
       reason: the node has restarted
       observer: null
       operation: null
+source:
+  description: The source in a few words, and the inventory host and the pod that it gives for each node.
+  returned: always
+  type: dict
+  sample: {description: Kubernetes prod/chat, hosts: {}, pods: {chat@10.0.0.1: chat-0}}
 changing:
   description: The run that is currently changing the cluster, or V(none).
   returned: always

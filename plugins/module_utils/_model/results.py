@@ -306,6 +306,14 @@ class OkToStop(TypedDict):
     hosts: list[str]
 
 
+class SourceResult(TypedDict):
+    """The result key ``source``. ``hosts`` and ``pods`` have the inventory host and the pod of each node, if known."""
+
+    description: str
+    hosts: dict[str, str]
+    pods: dict[str, str]
+
+
 class InfoResult(CommonModuleResultKeys):
     """The result of ``membership_info``."""
 
@@ -378,6 +386,7 @@ class MembershipResult(CommonModuleResultKeys):
 class TaskResult(InfoResult, MembershipResult):
     """All keys of a registered result of either module, including the optional keys and those that Ansible adds."""
 
+    source: SourceResult
     story: NodeExplanation
     failed_on: list[str]
     failed: bool

@@ -37,6 +37,9 @@ OVERRIDABLE_REFUSALS = (
     Reason.UNPLACED,
 )
 """The refusals that may not apply to a member which a person names for removal."""
+_DRAINING = (
+    "the node has left the source and still runs, as in a scale-down. If it stops soon, nothing needs to be done"
+)
 _MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
 """The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
 _LONGEST_DRAIN = 3600.0
@@ -140,7 +143,9 @@ def mark_if_draining(
         return action
     absent = absence.seconds_absent(observation.name_in_source(action.node, absence.known))
     drain = _LONGEST_DRAIN if action.reason == Reason.MAX_PRUNE else 0.0
-    return action._replace(is_draining=absent < max(drain, policy.absent_for_live))
+    if absent >= max(drain, policy.absent_for_live):
+        return action
+    return action._replace(is_draining=True, detail=action.detail if action.reason == Reason.NOT_YET else _DRAINING)
 
 
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:
@@ -425,11 +430,10 @@ def _refuse_until_absent_long_enough(
     if absence.no_timers:
         detail = f"policy.absent_for requires {needed:.0f} s of absence, which cannot be counted: {absence.no_timers}"
         return _refuse_prune(name, Reason.NO_MEMORY, detail)
-    counted = (
-        f"the member has been counted as {'stopped' if has_stopped else 'absent'} for {missing:.0f} s of the "
-        f"{needed:.0f} s that policy.absent_for requires"
-    )
     if not absence.clock:
+        counted = (
+            f"the member has been absent for {missing:.0f} s of the {needed:.0f} s that policy.absent_for requires"
+        )
         detail = (
             f"{counted}. This run keeps no state, so the absence timer restarts with each run. To keep one, give the "
             "task a name in the option topology, or set memory to a directory. A loop also works, if its duration "
@@ -443,9 +447,11 @@ def _refuse_until_absent_long_enough(
         f"{state} since {absence.clock(absence.elapsed[listed_as])}" if listed_as in absence.elapsed else "not listed"
     )
     runs, gap = count_polls_to_wait(needed - missing, policy.absent_for_live, absence.cached_for)
-    how = f"{runs} more runs, each at least {gap} s after the last" if runs > 1 else f"1 more run, in {gap} s or later"
-    when = f"can be pruned at {absence.clock(missing - needed)} at the earliest, after {how}"
-    return _refuse_prune(name, Reason.NOT_YET, f"{since}, {when}: {counted}")
+    how = f"{runs} more runs at least {gap} s apart" if runs > 1 else f"1 more run, in {gap} s or later"
+    since += " and stopped later" if has_stopped else ""
+    return _refuse_prune(
+        name, Reason.NOT_YET, f"{since}, can be pruned at {absence.clock(missing - needed)}, after {how}"
+    )
 
 
 def _refuse_unless_approved(name: str, discovery: Discovery, observation: Observation, policy: Policy) -> Action | None:

@@ -22,6 +22,7 @@ from .._results.events import Emit
 from .._results.module_results import info_result, membership_result
 from .._results.node_explanation import RunSnapshot, explain_node, matching_nodes
 from .._results.record import PreviousRunEndState, RunRecord
+from .._results.source import source_to_result
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
 from .reconciler import Reconciler
@@ -53,13 +54,11 @@ def inspect_cluster(
                 snapshot = RunSnapshot(strategy, phases, record.discovery, record.observation, plan)
                 explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
-    return run_reconciler(
-        topology,
-        record,
-        inspect_and_explain,
-        lambda: ModuleResult({**info_result(record), **explanation}, record.warnings),
-        state,
-    )
+    def build_result() -> ModuleResult:
+        source = source_to_result(topology.source, record.discovery.nodes if record.discovery else ())
+        return ModuleResult({**info_result(record), "source": source, **explanation}, record.warnings)
+
+    return run_reconciler(topology, record, inspect_and_explain, build_result, state)
 
 
 async def _resolve_node_addresses(node: str, snapshot: RunSnapshot) -> Mapping[str, str]:

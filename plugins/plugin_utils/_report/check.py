@@ -11,7 +11,8 @@ from ...module_utils._io.text import make_printable, truncate
 from ...module_utils._model.findings import OUTSIDE_CODES, Code
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
 from .findings import format_omitted, reason_problems, refusal_problems, schedule_problems, unreachable_problems
-from .table import TableLine, node_counts
+from .lines import TableLine
+from .table import node_counts
 from .topology_result import TopologyResult, latest_results_by_name
 from .words import BAD, GOOD, MAX_CAUSES, WARN, summarize_cluster, topology_status
 

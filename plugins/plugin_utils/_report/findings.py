@@ -3,12 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the messages on refused actions, unreachable nodes and discovery problems that all report formats use."""
 
+import shlex
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
+from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES
-from ...module_utils._model.reasons import Reason
+from ...module_utils._model.reasons import Reason, Verdict
 from ...module_utils._results.findings import is_repeated_by_refusal
 from ...module_utils._results.operations import verb_for_action
 from .markup import format_time
@@ -72,8 +74,22 @@ def refusal_problems(result: TopologyResult) -> Iterator[Message]:
         missing = f" (missing since {format_time(since)})" if since and is_dated else ""
         subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
         if not is_again:
-            subject = f"refused to {row.verb.infinitive} {result.abbreviate_display_names(names)}"
-        yield Message(f"{subject}: {why}{missing}", names, further)
+            state = "waiting" if result.only_awaits_time(row) else "refused"
+            subject = f"{state} to {row.verb.infinitive} {result.abbreviate_display_names(names)}"
+        yield Message(f"{subject}: {why}{missing}{_advise_on_wait(row, names, result)}", names, further)
+
+
+def _advise_on_wait(row: ActionRow, names: set[str], result: TopologyResult) -> str:
+    """Return how to end the delay during a deploy. At other times, the report ends with the whole command."""
+    is_deploy = result.verdict == Verdict.CHANGING and not result.table
+    if (
+        row.reason != Reason.NOT_YET
+        or not is_deploy
+        or current_awx_job()
+        or not names.issubset(result.data["removable"])
+    ):
+        return ""
+    return f". To do it now: -e {shlex.quote(f'converge_remove={",".join(sorted(names))}')}" if len(names) <= 3 else ""
 
 
 def schedule_problems(result: TopologyResult) -> Iterator[Message]:

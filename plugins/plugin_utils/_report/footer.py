@@ -4,7 +4,6 @@
 """The lines below the table: the commands that override refusals, the state and the version."""
 
 import json
-import os
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
@@ -14,20 +13,20 @@ from typing import Any
 from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
 from ...module_utils._io.version import COLLECTION_VERSION
+from ...module_utils._model.findings import Code
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.plan import PRUNE
 from ...module_utils._model.reasons import Reason, Verdict
 from ...module_utils._model.results import OverrideResult
-from ...module_utils._state.storage.jobs import detect_run_context
+from .lines import TableLine
 from .markup import format_time
-from .table import TableLine
+from .places import inventory_arguments
 from .topology_result import TopologyResult, latest_results_by_name
 from .words import NOTICE
 
+_STATE_PROBLEMS = frozenset({Code.STATE_UNUSABLE, Code.STATE_UNAVAILABLE})
 _PLAIN_NAME = re.compile(r"[\w@.:%\[\]/+-]+")
 """The names that Ansible does not split or evaluate on the command line."""
-_VOLUME_VERSION = re.compile(r"/\.\.[^/]+")
-"""The hidden directory to which Kubernetes links the files of a ConfigMap or a Secret."""
 
 
 def state_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
@@ -82,6 +81,22 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
             yield TableLine(make_printable(f"To {_describe_purpose(one, result)}, {how}"), NOTICE)
 
 
+def resume_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]) -> Iterator[TableLine]:
+    """Yield one command that ends the pauses of the inspected topologies. AWX has its own templates for that."""
+    paused = [
+        one.topology
+        for one in latest_results_by_name(results)
+        if one.plan is not None
+        and one.memory["paused"]
+        and _STATE_PROBLEMS.isdisjoint(each.code for each in one.findings)
+    ]
+    if paused and not current_awx_job():
+        words = [*inventory_arguments(variables), "--limit", ",".join(paused), "selfheal.cluster.pause", "-e", "for=0"]
+        is_set = any(variables["hostvars"].raw_get(one).get("topology_paused_until") for one in paused)
+        how = f"{'delete paused_until from the topology, and ' * is_set}run: {shlex.join(['ansible-playbook', *words])}"
+        yield TableLine(make_printable(f"To resume {abbreviate_names(paused)}, {how}"), NOTICE)
+
+
 def _describe_purpose(override: OverrideResult, result: TopologyResult) -> str:
     nodes, is_removal = result.abbreviate_display_names(override["nodes"]), override["action"] == PRUNE
     if override["reason"] == Reason.SUPERSEDED:
@@ -101,18 +116,4 @@ def _describe_run(topology: str, variables: Mapping[str, Any], extra: str, opera
     if job := current_awx_job():
         return (job if operation else job._replace(templates=None)).describe_converge(topology, operation, extra)
     words = ["--limit", topology, "selfheal.cluster.converge", "-e", extra]
-    return f"run: {shlex.join(['ansible-playbook', *_inventory_arguments(variables), *words])}"
-
-
-def _inventory_arguments(variables: Mapping[str, Any]) -> Iterator[str]:
-    is_scheduled = detect_run_context().is_scheduled
-    for source in map(str, variables.get("ansible_inventory_sources", ())):
-        yield from ("-i", _path_in_project(source) if is_scheduled else source.removeprefix(f"{os.getcwd()}/"))
-
-
-def _path_in_project(source: str) -> str:
-    """Return the path by which the user's project knows an inventory of the schedule's copy."""
-    if not os.path.isabs(source):
-        return source
-    path, directory = (_VOLUME_VERSION.sub("", os.path.realpath(one)) for one in (source, os.curdir))
-    return os.path.relpath(path, directory)
+    return f"run: {shlex.join(['ansible-playbook', *inventory_arguments(variables), *words])}"

@@ -12,8 +12,8 @@ from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.results import PastEvent
 from ...module_utils._model.roster import FAILED, LEFT, MEMBER_EVENTS
 from ...module_utils._results.operations import event_display_name
+from .lines import TableLine
 from .markup import format_time
-from .table import TableLine
 from .topology_result import TopologyResult, latest_results_by_name
 from .words import describe_origin
 

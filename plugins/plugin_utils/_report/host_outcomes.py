@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._io.text import make_printable, truncate
-from ...module_utils._model.findings import Code
+from ...module_utils._model.findings import Code, Finding
 from ...module_utils._model.plan import PRUNE
 from ...module_utils._model.reasons import Verdict
 from .._inventory.escaping import escape_templates
@@ -60,7 +60,7 @@ def _summarize_failure(one: TopologyResult) -> str:
     """Return the cause of a failure in a few words. The report has the evidence and the remedy."""
     fatal = [found for found in one.findings if found.is_fatal]
     causes = dict.fromkeys(
-        f"{found.code.summary} ({found.code})"
+        f"{_summarize_finding(found, found.code)} ({found.code})"
         for found in (one.unreachable_findings if one.verdict == Verdict.NO_NODE_ANSWERS else fatal)
         if isinstance(found.code, Code) and found.code.summary
     )
@@ -69,6 +69,11 @@ def _summarize_failure(one: TopologyResult) -> str:
     schedule = "".join(f", and {Code(found.code).summary}" for found in one.schedule_findings[:1])
     failure = truncate(make_printable(one.failure_beside_refusals, " "), _MAX_CAUSE_LENGTH)
     return failure or f"the verdict is {one.verdict}{schedule}"
+
+
+def _summarize_finding(found: Finding, code: Code) -> str:
+    """Prefer the cause if a node does not run, because another node may be running in its place."""
+    return truncate(found.cause, _MAX_CAUSE_LENGTH) if code == Code.NOT_RUNNING and found.cause else code.summary
 
 
 def _describe_failure(one: TopologyResult) -> str:

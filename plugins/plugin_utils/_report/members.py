@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formats the member list of a cluster such as etcd, for the terminal and the status page."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from ...module_utils._drivers.registry import COLUMNS
@@ -20,7 +20,21 @@ OPTIONAL_COLUMNS = (*(column.heading for column in COLUMNS if column.is_optional
 """The columns to drop, in this order, if the terminal is too narrow."""
 _HEADINGS = tuple(
     heading
-    for common in ("Name", "ID", "Role", "State", "Version", "Endpoint", "Index", "Lag", "Holds", "May stop", "Note")
+    for common in (
+        "Name",
+        "Host",
+        "Pod",
+        "ID",
+        "Role",
+        "State",
+        "Version",
+        "Endpoint",
+        "Index",
+        "Lag",
+        "Holds",
+        "May stop",
+        "Note",
+    )
     for heading in (*(column.heading for column in COLUMNS if column.before == common), common)
 )
 _OF_ANOTHER_CLUSTER = (Code.FOREIGN_NODE, Code.FOUNDED_CLUSTER)
@@ -33,14 +47,28 @@ class MemberRow(NamedTuple):
     level: str
 
 
-def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
+def member_rows(
+    result: TopologyResult,
+    table: MemberList,
+    hosts: Mapping[str, str] = frozendict(),
+    pods: Mapping[str, str] = frozendict(),
+) -> list[MemberRow]:
     """Return a row for each member, and then for each desired node that is not a member."""
     rows = [_member_row(member, result, table) for member in table.members]
     foreign = {name for one in result.unreachable_findings if one.code in _OF_ANOTHER_CLUSTER for name in one.nodes}
     for name in result.desired_nodes_outside_cluster:
         note = "in another cluster" if name in foreign else "unreachable" if name in result.unreachable else ""
         rows.append(MemberRow(_drop_unknown_cells({"Name": name, "State": "not a member", "Note": note}), WARN))
+    names = (*(member["name"] for member in table.members), *result.desired_nodes_outside_cluster)
+    for name, row in zip(names, rows, strict=True):
+        row.cells.update(place_cells(name, hosts, pods, row.cells.get("Name", "")))
     return rows
+
+
+def place_cells(name: str, hosts: Mapping[str, str], pods: Mapping[str, str], shown: str = "") -> dict[str, str]:
+    """Return the cells for a node's inventory host and pod, unless the name that is shown already has them."""
+    cells = {"Host": hosts.get(name), "Pod": pods.get(name)}
+    return {heading: one for heading, one in cells.items() if one and one != (shown or name).rpartition("@")[2]}
 
 
 def non_empty_column_headings(rows: list[MemberRow]) -> list[str]:

@@ -9,7 +9,7 @@ from ...module_utils._io.text import make_printable, truncate
 from ...module_utils._model.results import ExplanationLine
 from ...module_utils._results.node_explanation import unknown_node_message
 from .findings import format_omitted, reason_problems, refusal_problems, schedule_problems, unreachable_problems
-from .table import TableLine, wrap_text
+from .lines import TableLine, wrap_text
 from .topology_result import TopologyResult, latest_results_by_name
 from .words import BAD, GOOD, WARN
 

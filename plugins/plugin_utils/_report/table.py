@@ -3,41 +3,35 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formats all topologies of a run as one terminal table, with their problems listed below it."""
 
-import textwrap
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
 
 from ...module_utils._io.secrets import mask_tracked_secrets
 from ...module_utils._io.text import make_printable, truncate
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Role, Verdict
-from . import findings, members
+from . import findings
+from .lines import UNKNOWN, TableLine, align_columns, wrap_text
 from .markup import format_time
-from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name, parse_result
+from .node_lists import node_list_lines
+from .places import Place
+from .topology_result import ActionRow, TopologyResult, latest_results_by_name, parse_result
 from .words import GOOD, describe_quorum, describe_stop_reason, past_tense_verb, topology_status
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
-_NUMERIC_COLUMNS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
-"""The columns that are aligned on the right."""
-_UNKNOWN = "-"
 _MAX_REASONS = 3
 _MAX_TEXT_LENGTH = 700
 """The maximum length of a failure, cause or reason. A refusal is never truncated, because it may contain a command."""
-_LARGE_FLEET = 10
-"""Above this number of topologies, whole clusters get no member list."""
-
-
-class TableLine(NamedTuple):
-    """One line of terminal output. ``level`` is a severity from ``words`` and selects the colour."""
-
-    text: str
-    level: str = GOOD
 
 
 def format_report_table(
-    results: Sequence[TopologyResult], would: bool = False, width: int = 0, is_limited: bool = False
+    results: Sequence[TopologyResult],
+    would: bool = False,
+    width: int = 0,
+    is_limited: bool = False,
+    locate: Callable[[TopologyResult], Place] = lambda _result: Place(),
 ) -> list[TableLine]:
-    """Return the member lists, the table of topologies, and the details on each topology.
+    """Return the lists of nodes, the table of topologies, and the details. In a fleet, a whole cluster has no list.
 
     :param would: whether the run was in check mode, so that its actions were only predicted.
     :param width: the terminal's width, or 0 to turn wrapping off.
@@ -47,13 +41,14 @@ def format_report_table(
     lines: list[TableLine] = []
     listed = set()
     for result in ordered:
-        is_wanted = is_limited or len(ordered) <= _LARGE_FLEET or result.verdict != Verdict.WHOLE
-        if result.table and result.plan is not None and is_wanted:  # only an inspection returns a plan
-            lines += _member_list_lines(result, result.table, width)
+        is_wanted = is_limited or len(ordered) == 1 or result.verdict != Verdict.WHOLE
+        has_nodes = result.table or (result.has_queried_members and not result.keeps_table)
+        if has_nodes and result.plan is not None and is_wanted:  # only an inspection returns a plan
+            lines += node_list_lines(result, locate(result), width)
             listed.add(result.topology)
     kinds = {result.keeps_table for result in ordered if result.has_queried_members}
     headings = [heading for heading in _HEADINGS if heading != "ISLANDS" or kinds != {True}]
-    rows = _align_columns(
+    rows = align_columns(
         headings, [dict(zip(_HEADINGS, _topology_cells(result, would), strict=False)) for result in ordered]
     )
     lines += map(TableLine, rows, (GOOD, *(topology_status(result).level for result in ordered)), strict=False)
@@ -69,25 +64,6 @@ def detail_lines(result: TopologyResult, would: bool = False, with_quorum: bool 
     texts = _change_and_problem_lines(result, would, with_quorum)
     problems = (*map(findings.Message, texts), *findings.refusal_problems(result), *_shown_reasons(result))
     return [one.format(f"{result.topology}: ") for one in problems]
-
-
-def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
-    rows = members.member_rows(result, listed)
-    cells = [{heading.upper(): make_printable(text) for heading, text in row.cells.items()} for row in rows]
-    headings = members.non_empty_column_headings(rows)
-    for dropped in range(len(members.OPTIONAL_COLUMNS) + 1):
-        texts = _align_columns(
-            [one.upper() for one in headings if one not in members.OPTIONAL_COLUMNS[:dropped]], cells
-        )
-        if not width or max(map(len, texts)) + 2 <= width:
-            break
-    yield TableLine(make_printable(f"{result.topology}: {listed.data['system']} members"))
-    yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)), strict=False)
-    if listed.display.data_bar:
-        yield TableLine(f"  {listed.display.data_bar.text}")
-    quorum = describe_quorum(result, listed)
-    yield from (TableLine(line, quorum.level) for line in wrap_text(make_printable(quorum.label), width))
-    yield TableLine("")
 
 
 def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
@@ -260,47 +236,15 @@ def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     return (
         make_printable(result.topology),
         topology_status(result).label,
-        f"{nodes[0]}/{nodes[1]}" if nodes else _UNKNOWN,
-        str(len(result.islands)) if known and not result.keeps_table else _UNKNOWN,
-        str(len(result.unreachable)) if known else _UNKNOWN,
-        str(sum(not result.only_awaits_converge(row) for row in result.refused_changes)) if known else _UNKNOWN,
-        make_printable(", ".join(counts)) or _UNKNOWN,
+        f"{nodes[0]}/{nodes[1]}" if nodes else UNKNOWN,
+        str(len(result.islands)) if known and not result.keeps_table else UNKNOWN,
+        str(len(result.unreachable)) if known else UNKNOWN,
+        str(
+            sum(
+                not (result.only_awaits_converge(row) or result.only_awaits_time(row)) for row in result.refused_changes
+            )
+        )
+        if known
+        else UNKNOWN,
+        make_printable(", ".join(counts)) or UNKNOWN,
     )
-
-
-def _align_columns(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> list[str]:
-    """Lay out the headings and the rows as columns."""
-    grid = [
-        headings,
-        *([row.get(heading, "" if heading == "NOTE" else _UNKNOWN) for heading in headings] for row in rows),
-    ]
-    widths = [max(map(len, column)) for column in zip(*grid, strict=True)]
-    pads = [str.rjust if heading in _NUMERIC_COLUMNS else str.ljust for heading in headings]
-    return [
-        "  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)).rstrip() for row in grid
-    ]
-
-
-def wrap_text(text: str, width: int, first: str = "  ", indent: str = "    ") -> list[str]:
-    """Return the printable lines of a message. ``first`` precedes the first line, and ``indent`` the others.
-
-    Only the message's first line is wrapped. Its further lines are list items and commands, which stay whole.
-    """
-    opening, *others = map(make_printable, text.split("\n"))
-    return [*_wrap_line(opening, width, first, indent), *(f"{indent}{line}".rstrip() for line in others)]
-
-
-def _wrap_line(text: str, width: int, first: str, indent: str) -> list[str]:
-    if not width:
-        return [f"{first}{text}"]
-    # A command in backticks stays on one line, so that it can be pasted into a shell.
-    parts = (part.replace(" ", "\0") if number % 2 else part for number, part in enumerate(text.split("`")))
-    wrapped = textwrap.wrap(
-        "`".join(parts),
-        max(width, 40),
-        initial_indent=first,
-        subsequent_indent=indent,
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
-    return [line.replace("\0", " ") for line in wrapped]

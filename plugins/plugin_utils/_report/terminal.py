@@ -15,10 +15,12 @@ from ansible.utils.display import Display
 from ...module_utils._results.events import utc_now
 from .check import Criteria, format_check_json, format_check_lines, omitted_from_check_line
 from .files import ReportFile
-from .footer import removal_lines, state_lines
+from .footer import removal_lines, resume_lines, state_lines
 from .history import history_lines
+from .lines import TableLine
 from .node_explanation import node_explanations, omitted_from_explanation
-from .table import TableLine, diagram_lines, format_report_table, omitted_from_table
+from .places import Project
+from .table import diagram_lines, format_report_table, omitted_from_table
 from .topology_result import TopologyResult
 from .trial import (
     TRIAL_ARTIFACT,
@@ -42,6 +44,7 @@ def show_table(
     options: Mapping[str, Any],
     variables: Mapping[str, Any],
     check_mode: bool,
+    project: Project,
 ) -> dict[str, Any]:
     """Print the results table or the report on one node, and write the status page and the metrics file.
 
@@ -55,9 +58,9 @@ def show_table(
         _warn_of_omitted_findings(topology_results, omitted_from_explanation)
     else:
         lines = format_report_table(
-            topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit"))
+            topology_results, check_mode, width, bool(variables.get("ansible_limit")), project.locate
         )
-        lines += removal_lines(topology_results, variables)
+        lines += (*removal_lines(topology_results, variables), *resume_lines(topology_results, variables))
         lines += (
             () if TRIAL_VARIABLE in variables else (*state_lines(topology_results), *history_lines(topology_results))
         )

@@ -13,13 +13,14 @@ from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.findings import SCHEDULE_CODES, Code, Finding
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
-from ...module_utils._model.reasons import Operation, Reason
+from ...module_utils._model.reasons import Operation, Reason, Verdict
 from ...module_utils._model.results import MemberResult, MemberTableResult, TaskResult
 from ...module_utils._results.findings import findings_in_result, group_findings, is_about_unreachable_nodes
 from ...module_utils._results.operations import VerbForms, verb_for_action
 from .coercion import coercer
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
+_LIMITS = (Reason.MAX_PRUNE, Reason.MIN_NODES, Reason.PRUNE_OFF)
 UNDER_WAY = "under way"
 """The ``detail`` of a change that has begun and is not finished."""
 
@@ -106,6 +107,11 @@ class TopologyResult:
             if row.reason != Reason.AWAITING_START
             and not (row.reason == Reason.NO_ANSWER and row.action == "connect" and row.node in self.unreachable)
         ]
+
+    def only_awaits_time(self, row: ActionRow) -> bool:
+        """Return True for a removal that waits for its delay, or for a node that may still stop by itself."""
+        is_draining = self.verdict == Verdict.CHANGING and not self.keeps_table and row.reason in _LIMITS
+        return row.action == "prune" and (row.reason == Reason.NOT_YET or is_draining)
 
     def only_awaits_converge(self, row: ActionRow) -> bool:
         """Return True for a removal that is refused only because an inspection does not query the source again."""

@@ -25,6 +25,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlan
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.places import Place
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table as table_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
@@ -37,7 +38,7 @@ from tests.harness.docs.code_blocks import GUIDES, PAGES, SHELL, Block, all_bloc
 from tests.harness.docs.option_tables import CELLS, TABLE, declared_options, with_current_tables
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
-from tests.harness.report.results import member, table_result
+from tests.harness.report.results import finding, member, result, table_result
 from tests.soak.steps import parse_steps
 
 LOOP_EVENTS = {*STATUS_EVENTS, "joined", "lost", "back", "round_failed", "recovered"}
@@ -182,7 +183,23 @@ def _member_list(block: Block, ansible: Ansible) -> None:
     read = parse_result("kv", table_result(members, ok_to_stop={"kv3": {"ok": True}}))
     printed = [line.text.split() for line in table_of([read])]
     title, headings, *_rows, quorum = (line.split() for line in block.text.splitlines())
-    assert [title, headings, quorum] == [*printed[:2], printed[5]]
+    assert [title[-2:], headings, quorum] == [printed[0][-2:], printed[1], printed[5]]
+
+
+def _mesh_nodes(block: Block, ansible: Ansible) -> None:
+    """Compare the list with the real output for such a mesh."""
+    one, two, three, four = nodes = [f"chat@10.0.0.{number}" for number in (1, 2, 3, 4)]
+    given = result(
+        [[one, three], [two]],
+        desired=nodes,
+        unreachable={four: "it is not registered"},
+        findings=[finding("not_running", {four: "it is not registered"})],
+        history=[{"time": "2027-01-08T08:05:12Z", "event": "member_left", "node": name} for name in (two, four)],
+        source={"description": "DNS chat.example.net"},
+    )
+    place = Place("inventories/production", {name: f"web{name[-1]}" for name in nodes})
+    printed = [line.text for line in table_of([parse_result("chat", given)], locate=lambda _result: place)]
+    assert block.text.splitlines() == printed[: printed.index("")]
 
 
 def _check_lines(block: Block, ansible: Ansible) -> None:
@@ -266,9 +283,10 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "a debug log": (lambda block: " chat: discover took " in block.text, _debug_log),
     "a table": (lambda block: block.text.startswith("TOPOLOGY "), _table),
     "a member list": (
-        lambda block: block.text.startswith("kv: etcd members") and "TOPOLOGY" not in block,
+        lambda block: block.text.startswith("kv (etcd, ") and "TOPOLOGY" not in block,
         _member_list,
     ),
+    "the nodes of a mesh": (lambda block: block.text.startswith("chat (inventories/"), _mesh_nodes),
     "a node explanation": (lambda block: "\n  discovery  " in block.text, _node_explanation),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _inventory_error),
     "lines of a check": (lambda block: (block.page, block.language) == ("monitoring.rst", "text"), _check_lines),

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One DNS name lists the hosts of two applications, and each host has its own epmd."""
 
+import re
 import subprocess
 from contextlib import ExitStack
 
@@ -81,6 +82,17 @@ def test_option_that_the_message_names_makes_the_cluster_whole_and_hides_no_stop
     for _run in range(2):
         result = site.run(ADMIN)
         assert (result["verdict"], set(result["unreachable_nodes"])) == ("not_whole", {web[2].name, absent})
+
+
+def test_wrong_basename_leads_the_message_unless_the_other_node_is_known_to_be_foreign(site):
+    nodes = [site.start("web", host) for host in range(4)]
+    message = site.run({}, ("shop",))["msg"]
+    assert message.index("the node there is called web@…, not shop@…") < message.index("not registered")
+    (basename,) = set(re.findall(r"set config.node_basename: (\w+)", message))
+    assert site.run({}, (basename,))["desired"] == [node.name for node in nodes]
+    nodes[0].kill()
+    site.start("admin", 0)
+    assert "is called" not in site.run(ADMIN)["unreachable_nodes"][nodes[0].name]
 
 
 def test_both_applications_form_one_mesh(site):

@@ -45,7 +45,7 @@ def test_output_is_at_most_20_lines_for_one_topology_plus_3_per_extra_topology(
         three = dict.fromkeys(("chat", "pay", "web"), topology)
         many = ansible.playbook(playbook, "-i", _inventory(tmp_path, three)).ok()
     lines = one.output.strip().splitlines()
-    assert len(lines) <= 20, one.output
+    assert len(lines) <= 20 + 5 * (playbook == STATUS), one.output  # with the list of nodes
     further = 3  # its result, its row and its recap
     assert len(many.output.strip().splitlines()) <= len(lines) + 2 * further, many.output
     table = lines.index(HEADINGS)

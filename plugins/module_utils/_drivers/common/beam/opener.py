@@ -155,6 +155,8 @@ class ConnectionOpener:
             # Only the listed nodes have an address.
             if node.address and (remedy := self._advise_on_name(node, error)):
                 error.finding = replace(error.finding, remedy=remedy)
+            if isinstance(error, NotRegistered) and node.address:
+                self._suggest_basename(node, error)
             if "other_applications" in self._config:
                 self._check_for_other_application(node, error)
             raise
@@ -168,6 +170,14 @@ class ConnectionOpener:
                 raise
         await asyncio.sleep(_UNREGISTERS_WITHIN)
         return await self._open_at_port(port, cookie, node, calls, is_repeated=True)
+
+    def _suggest_basename(self, node: Node, error: NotRegistered) -> None:
+        """Name the node that runs in place of a listed one, if the host has only one and its name is not configured."""
+        patterns, listed = self._config.get("other_applications") or (), node.name.partition("@")[0]
+        found = [one for one in error.registered if not any(fnmatchcase(one, pattern) for pattern in patterns)]
+        if len(found) == 1 and (advice := self._source.advise_on_name(node, found[0] + node.name.removeprefix(listed))):
+            cause = f"the node there is called {found[0]}@…, not {listed}@…"
+            error.finding = replace(error.finding, cause=cause, remedy=f"If it is the right node, {advice}")
 
     def _check_for_other_application(self, node: Node, error: UnreachableError) -> None:
         """Mark the error if another application runs at the node's address, or else name the option that says so."""

@@ -23,6 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run 
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import machines
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.places import Place
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
@@ -319,8 +320,9 @@ def test_documented_status_is_that_of_a_real_cluster(inspect, page, situation):
         return re.sub(r"\d+(\.\d+)+(:\d+)?", "", line).split()
 
     (shown,) = (block.text for block in guide(page) if block.language == "text")
-    result = parse_result(shown.partition(":")[0], inspect(situation))
-    printed = [without_numbers(line.text) for line in format_report_table([result])]
+    name, inventory = re.match(r"(\w+) \(\w+, (.*?), ", shown).groups()
+    result = parse_result(name, inspect(situation))
+    printed = [without_numbers(one.text) for one in format_report_table([result], locate=lambda _: Place(inventory))]
     assert [line for line in shown.splitlines() if without_numbers(line) not in printed] == [], printed
 
 

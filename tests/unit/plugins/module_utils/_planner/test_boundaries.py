@@ -173,16 +173,26 @@ def test_member_stays_if_the_cluster_or_another_topology_objects(seen, absence, 
     ("seen", "absence", "reason", "detail"),
     [
         (table("ab", dead="x"), {"missing": {"x": 60.0}}, "not_desired", ""),
-        (table("ab", dead="x"), {"missing": {"x": 59.0}}, "not_yet", "not listed, can be pruned at -1.0 at"),
+        (table("ab", dead="x"), {"missing": {"x": 59.0}}, "not_yet", "not listed, can be pruned at -1.0, after"),
         (table("ab", dead="x"), {"elapsed": {"x": 5.0}}, "not_yet", "missing since 5.0"),
         (table("ab", dead="x", x={"lost": True}), {"elapsed": {"x": 5.0}}, "not_yet", "lost since 5.0"),
-        (table("ab", dead="x"), {"missing": {"x": 99.0}, "stopped": {"x": 59.0}}, "not_yet", "as stopped for 59 s"),
+        (
+            table("ab", dead="x"),
+            {"missing": {"x": 99.0}, "stopped": {"x": 59.0}},
+            "not_yet",
+            "stopped later, can be pruned at -1.0",
+        ),
         (table("ab", dead="x"), {"missing": {"x": 99.0}, "stopped": {"x": 60.0}}, "not_desired", ""),
-        (table("ab", dead="x"), {"missing": {"x": 59.0}, "stopped": {"x": 99.0}}, "not_yet", "as absent for 59 s"),
+        (
+            table("ab", dead="x"),
+            {"missing": {"x": 59.0}, "stopped": {"x": 99.0}},
+            "not_yet",
+            "listed, can be pruned at -1.0",
+        ),
         (table("ab", dead="x"), {"no_timers": "the state ends with the job"}, "no_memory", "cannot be counted"),
-        (table("abx"), {"missing": {"x": 89.0}}, "not_yet", "89 s of the 90 s"),
+        (table("abx"), {"missing": {"x": 89.0}}, "not_yet", "at -1.0, after 1 more run, in 1 s or later"),
         (table("abx"), {"missing": {"x": 90.0}, "stopped": {"x": 0.0}}, "not_desired", ""),
-        (lettered("abx"), {}, "not_yet", "can be pruned at"),
+        (lettered("abx"), {}, "not_yet", "can be pruned at -90.0, after 3 more runs at least 30 s apart"),
         (lettered("abx"), {"clock": None}, "not_yet", "the absence timer restarts with each run"),
     ],
 )
@@ -313,8 +323,14 @@ def test_refusal_for_a_source_that_gives_samples_has_the_proof(proof, detail):
 
 
 def test_refusal_of_max_prune_mentions_earlier_prunes_only_if_there_are_any():
-    details = [removals("ab", lettered("abx"), recent=recent, max_prune="0")["x"].detail for recent in ("", "y")]
+    details = [removals("ab", table("ab", dead="x"), recent=recent, max_prune="0")["x"].detail for recent in ("", "y")]
     assert ["in the last 5 minutes" in detail for detail in details] == [False, True]
+
+
+def test_no_approval_is_advised_for_nodes_that_may_still_stop_by_themselves():
+    waits = (replace(WITH_STATE, missing={"x": seconds}) for seconds in (0.0, 9999.0))
+    details = [removals("ab", lettered("abx"), absence, max_prune="0")["x"].detail for absence in waits]
+    assert ["converge_remove" in detail for detail in details] == [False, True]
 
 
 @pytest.mark.parametrize(

@@ -7,15 +7,17 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import BaseOperation
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_for_action
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import member, table_result
 
-from .test_table import lines
-
 HEALTHY = [member(1), member(2), member(3)]
 DEGRADED = [member(1), member(2, lag=7), member(3, "dead")]
+
+
+def lines(*readings, **options):
+    return [line.text for line in format_report_table(readings, **options)]
 
 
 def converged(members, steps, **more):
@@ -35,7 +37,7 @@ def converged(members, steps, **more):
 
 def test_status_lists_the_members_and_then_the_quorum() -> None:
     assert lines(parse_result("kv", table_result(DEGRADED))) == [
-        "kv: etcd members",
+        "kv (etcd): not whole",
         "  NAME  ID  ROLE    STATE    VERSION  DB SIZE  TERM  INDEX  LAG",
         "  kv1   a1  leader  running  3.5.1    2.5 MB   2     70     0",
         "  kv2   a2  voter   running  3.5.1    2.5 MB   2     70     7",
@@ -66,10 +68,10 @@ def test_queues_and_streams_of_a_member_are_counted() -> None:
     assert shown[2].endswith("2 quorum queues, 1 stream")
 
 
-def test_large_fleet_lists_only_clusters_that_are_not_whole_unless_limited() -> None:
-    fleet = [parse_result(f"kv{number}", table_result(HEALTHY if number else DEGRADED)) for number in range(11)]
-    assert [line for line in lines(*fleet) if line.endswith("members")] == ["kv0: etcd members"]
-    assert sum(line.endswith("members") for line in lines(*fleet, is_limited=True)) == 11
+def test_fleet_lists_only_clusters_that_are_not_whole_unless_limited() -> None:
+    fleet = [parse_result(f"kv{number}", table_result(HEALTHY if number else DEGRADED)) for number in range(2)]
+    assert [line for line in lines(*fleet) if "(etcd)" in line] == ["kv0 (etcd): not whole"]
+    assert sum("(etcd)" in line for line in lines(*fleet, is_limited=True)) == 2
 
 
 def test_health_check_line_shows_the_quorum_and_the_name_of_an_unreachable_member() -> None:

@@ -34,7 +34,8 @@ def refusing(action: str, reason: str, detail: str = "", **more: Any) -> Topolog
 @pytest.mark.parametrize("action", ["connect", "prune"])
 def test_column_refused_counts_only_what_a_line_calls_refused(action: str) -> None:
     for reason in Reason:
-        _headings, row, *details = (line.text for line in format_report_table([refusing(action, reason.value)]))
+        texts = [line.text for line in format_report_table([refusing(action, reason.value)])]
+        _headings, row, *details = texts[texts.index("") + 1 :]
         assert int(row.split()[-2]) == sum("mq: refused to" in line for line in details), reason
 
 

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests for the terminal table of topologies and the details below it."""
 
+from itertools import dropwhile
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import (
@@ -20,7 +21,9 @@ NAMES = names(4)
 
 
 def lines(*readings, **options):
-    return [line.text for line in format_report_table(readings, **options)]
+    """Return the table of topologies and what follows it."""
+    texts = [line.text for line in format_report_table(readings, **options)]
+    return list(dropwhile(lambda text: not text.startswith("TOPOLOGY"), texts))
 
 
 def test_healthy_topology_is_shown_as_one_table_row() -> None:

@@ -1,0 +1,72 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds where a topology is defined and where its nodes run, in the words of the user's project."""
+
+import os
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from ...module_utils._model.machines import Identity, match_machines
+from ...module_utils._model.names import abbreviate_names
+from ...module_utils._state.storage.jobs import detect_run_context
+from .._inventory.cluster_file import TOPOLOGIES
+from .._inventory.raw_text import is_cluster_file
+from .topology_result import TopologyResult
+
+_VOLUME_VERSION = re.compile(r"/\.\.[^/]+")
+"""The hidden directory to which Kubernetes links the files of a ConfigMap or a Secret."""
+
+
+class Place(NamedTuple):
+    """A topology's inventories, and the inventory host of each node that has one."""
+
+    inventories: str = ""
+    hosts: Mapping[str, str] = frozendict()
+
+
+class Project:
+    """The inventories of a run. ``describe_machines`` is that function, for the run's variables."""
+
+    def __init__(
+        self, variables: Mapping[str, Any], describe_machines: Callable[[Sequence[str]], Mapping[str, Sequence[str]]]
+    ) -> None:
+        self._variables = variables
+        self._describe_machines = describe_machines
+
+    def locate(self, result: TopologyResult) -> Place:
+        own = os.path.realpath(self._variables["hostvars"].raw_get(result.topology).get("topology_file", ""))
+        sources = map(str, self._variables.get("ansible_inventory_sources", ()))
+        used = (one for one in sources if os.path.realpath(one) == own or not is_cluster_file(one))
+        return Place(
+            abbreviate_names(map(_shorten, used)), {} if result.data["source"]["pods"] else self._match(result)
+        )
+
+    def _match(self, result: TopologyResult) -> dict[str, str]:
+        """Match by names and addresses alone, because a report must not wait for a resolver."""
+        stops = result.data["ok_to_stop"].items()
+        members = {name: Identity(one["hosts"][0], tuple(one["names"])) for name, one in stops if one["hosts"]}
+        matches = match_machines(members, self._machines).items()
+        return {**{name: hosts[0] for name, hosts in matches if len(hosts) == 1}, **result.data["source"]["hosts"]}
+
+    @cached_property
+    def _machines(self) -> dict[str, Identity]:
+        groups = self._variables["groups"]
+        found = self._describe_machines(sorted({*groups["all"]}.difference(groups.get(TOPOLOGIES, ()))))
+        return {host: Identity(names[0], (host, *names)) for host, names in found.items()}
+
+
+def inventory_arguments(variables: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the options that give a command the inventories of this run."""
+    for source in variables.get("ansible_inventory_sources", ()):
+        yield from ("-i", _shorten(str(source)))
+
+
+def _shorten(source: str) -> str:
+    """Return the path by which the user's project knows an inventory, also in the schedule's copy."""
+    if not (detect_run_context().is_scheduled and os.path.isabs(source)):
+        return source.removeprefix(f"{os.getcwd()}/")
+    path, directory = (_VOLUME_VERSION.sub("", os.path.realpath(one)) for one in (source, os.curdir))
+    return os.path.relpath(path, directory)

@@ -1,0 +1,50 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``status`` names the cluster, its hosts and their states, and the commands that it prints work."""
+
+import re
+import shlex
+
+import pytest
+
+from tests.harness.ansible.inventories import write
+from tests.harness.erlang.beam import beams, join, static_mesh
+
+pytestmark = pytest.mark.long
+STATUS, CONVERGE = "selfheal.cluster.status", "selfheal.cluster.converge"
+
+
+def test_status_shows_each_host_with_its_state_and_how_to_resume(ansible):
+    project = ansible.home / "production"
+    project.mkdir()
+    with beams(4) as nodes:
+        join(nodes)
+        write(project, {"chat": static_mesh(nodes)}, discover=False)
+        hosts = (f"web{number} ansible_host={node.address}\n" for number, node in enumerate(nodes, 1))
+        (project / "hosts").write_text("".join(hosts))
+        ansible.playbook(CONVERGE, "-i", "production").ok()
+        ansible.playbook("selfheal.cluster.pause", "-i", "production", "-e", "for=1h").ok()
+        nodes[3].kill()
+        shown = ansible.playbook(STATUS, "-i", "production").ok().stdout
+        assert "chat (production, static list): not whole\n" in shown
+        assert re.search(r" web1  member\n", shown), shown
+        assert re.search(r" web4  stopped.*: start it, or delete it from the source\n", shown), shown
+        (command,) = re.findall("To resume chat, run: ansible-playbook (.*)", shown)
+        ansible.playbook(*shlex.split(command)).ok()
+        assert "To resume" not in ansible.playbook(STATUS, "-i", "production").ok().stdout
+
+
+def test_delay_before_a_prune_names_the_variable_that_ends_it(ansible):
+    def converge(listed, *options):
+        file = write(
+            ansible.home, {"chat": static_mesh(listed, policy={"absent_for": "10m", "scope": ["*"]})}, discover=False
+        )
+        return ansible.playbook(CONVERGE, "-i", str(file), *options).ok().stdout
+
+    with beams(3) as nodes:
+        converge(nodes)
+        shown = converge(nodes[:2])
+        assert "chat: waiting to prune" in shown, shown
+        (option,) = re.findall("To do it now: (.*)", shown)
+        assert f"chat: pruned {nodes[2].name}" in converge(nodes[:2], *shlex.split(option))
