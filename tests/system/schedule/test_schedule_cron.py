@@ -70,6 +70,17 @@ def test_run_with_unusable_state_heals_the_mesh_and_fails(schedule: Scheduler) -
         assert "the stored state cannot be used" in output
 
 
+@pytest.mark.long
+def test_run_without_news_logs_one_line(schedule: Scheduler) -> None:
+    with beams(2) as nodes:
+        schedule.inventory(chat=topology_of_nodes(nodes))
+        schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}, schedule_trial=False).ok()
+        for _run in range(2):
+            schedule.host.start(*AS_NOBODY, f"{CONFIG_DIR}/run", environment=AS_CRON).communicate(timeout=TIMEOUT)
+    logged = [line.partition(" ")[2].strip() for line in schedule.host.read(LOG).splitlines()]
+    assert (len(logged), logged[2:]) == (4, [f"chat: connected {nodes[1].name}", "chat: whole"]), logged
+
+
 @pytest.mark.extended
 def test_hook_runs_a_script_although_dev_shm_forbids_that_and_the_advised_state_directory_works(
     schedule: Scheduler,
@@ -84,7 +95,7 @@ def test_hook_runs_a_script_although_dev_shm_forbids_that_and_the_advised_state_
         schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}, schedule_trial=True, schedule_test_event=True).ok()
         run = host.start(*AS_NOBODY, f"{CONFIG_DIR}/run", environment=AS_CRON)
         assert (run.communicate(timeout=TIMEOUT)[0], run.returncode) == ("", 0)
-        assert "PLAY RECAP" in host.read(f"{HOME}/output")
+        assert "whole" in host.read(f"{HOME}/output")
 
 
 @pytest.mark.long
@@ -133,8 +144,8 @@ def test_cron_runs_do_not_overlap_and_are_stopped_at_the_deadline(schedule: Sche
         output = first.communicate(timeout=TIMEOUT)[0]
         assert first.returncode == 124
         assert "stopped after 20 seconds." in output
-        assert "PLAY RECAP" in output
-        assert output in schedule.host.read(LOG)
+        assert "TOPOLOGY" in output
+        assert all(line in schedule.host.read(LOG) for line in output.splitlines())
         lock = f"flock --nonblock {HOME}/lock true"
         wait_until(lambda: schedule.host.run("sh", "-c", lock).returncode == 0, TIMEOUT, "all processes to end")
 

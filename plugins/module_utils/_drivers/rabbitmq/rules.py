@@ -118,9 +118,8 @@ class RabbitRules(VotingRules):
         """Return an obstacle if removing this member, or resetting this node for its join, would lose data."""
         table = observation.member_table
         passwords = table.driver_data.passwords.get(name, ()) if table else ()
-        cause = f"joining would replace {abbreviate_names(passwords)} with the cluster's, which may differ"
-        doubt = Doubt(f"{cause}. Salted hashes cannot be compared", passwords)
-        if refusal := refuse_doubts([doubt], self.accept_loss, Reason.LAST_COPY):
+        cause = f"joining would replace {abbreviate_names(passwords)}, which was changed only on this node"
+        if refusal := refuse_doubts([Doubt(cause, passwords)], self.accept_loss, Reason.LAST_COPY):
             return refusal
         if not table or name not in table.by_name:
             return None

@@ -481,7 +481,7 @@ def test_refusal_says_how_many_more_runs_prune_the_member(gaps):
     evidence = dataclasses.replace(poller.absences.build_absence_evidence(now), clock=str)
     actions = plan(listed, FIVE, FIVE_MINUTES, EXCLUSIVE, (), frozenset(), evidence).actions
     (refusal,) = (one for one in actions if one.reason)
-    runs, gap = map(int, re.search(r"after (\d+) more runs?, \D+(\d+) s", refusal.detail).groups())
+    runs, gap = map(int, re.search(r"after (\d+) more runs?\D+(\d+) s", refusal.detail).groups())
     slower = copy.deepcopy(poller)
     for number in range(1, runs):
         assert reason_for(5, listed, slower.record_poll(listed, now + number * 3600).absences, now) == "not_yet"
