@@ -26,6 +26,7 @@ class AwxJob(NamedTuple):
     ``template``: the name of the job's own template.
     ``templates``: the templates that the role ``schedule`` has created, by operation.
     ``workflow``: the name of the workflow that launched the job, if one did.
+    ``is_trial``: whether the job is the trial of the role ``schedule``.
     ``needs_lasting_state``: whether the current task may change a cluster only with a state that outlives the job.
     """
 
@@ -35,11 +36,17 @@ class AwxJob(NamedTuple):
     template: str = ""
     templates: Mapping[str, str] | None = None
     workflow: str = ""
+    is_trial: bool = False
     needs_lasting_state: bool = False
 
     @property
     def name(self) -> str:
         return f"{NAME_PREFIX}{self.id}"
+
+    @property
+    def is_preview(self) -> bool:
+        """Whether the job proposes the removals that the schedule's jobs refuse."""
+        return bool(self.templates and self.template == f"{self.templates.get('converge')} preview removals")
 
     def describe_converge(self, topology: str = "", operation: str = "converge", variable: str = "") -> str:
         """Return the instruction that starts the playbook ``converge`` from AWX.
@@ -51,8 +58,7 @@ class AwxJob(NamedTuple):
         if not self.templates:
             extra = f" and the extra variable {variable}" if variable else ""
             return f"launch a job template of selfheal.cluster.converge{limit}{extra}"
-        is_preview = self.template == f"{self.templates.get('converge')} preview removals"
-        if operation == "remove" and is_preview and self.workflow == self.templates.get(operation):
+        if operation == "remove" and self.is_preview and self.workflow == self.templates.get(operation):
             return "approve the request that this workflow makes next"
         if operation in self.templates:
             return f'launch the template "{self.templates[operation]}"{limit}'
@@ -72,6 +78,7 @@ def export_awx_launch(variables: Mapping[str, Any]) -> None:
         "template": variables.get("awx_job_template_name", ""),
         "templates": dict(templates) if isinstance(templates, Mapping) else None,
         "workflow": variables.get("awx_workflow_job_name", ""),
+        "is_trial": "__schedule_trial" in variables,
     }
     os.environ[_LAUNCH_VARIABLE] = json.dumps(launch, default=str)
 

@@ -5,6 +5,7 @@
 
 from dataclasses import replace
 
+from .._io.awx_job import current_awx_job
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence
@@ -20,7 +21,9 @@ _ABANDONED = "A rolling restart has stopped here. Repair the member, and run rol
 def read_absence_evidence(state: TopologyState, discovery: Discovery, observation: Observation) -> AbsenceEvidence:
     """Return what the state knows about the members that the source omits."""
     store, stored, copies, now = state.store, state.store.state, state.copies, state.store.clock()
-    is_schedule, table = copies.copy.is_schedule, observation.member_table
+    job, table = current_awx_job(), observation.member_table
+    # A preview must refuse what the schedule refuses, because it proposes only refused members.
+    is_schedule = copies.copy.is_schedule or bool(job and job.is_preview)
     unknown = find_unknown_to_schedule(stored, discovery, observation, copies.are_written) if is_schedule else ()
     absence = replace(
         state.recorder.measure_absences(now.seconds),

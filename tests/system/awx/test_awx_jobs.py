@@ -4,6 +4,7 @@
 """Tests of the AWX guide's examples on real nodes, run with ansible-runner as AWX would run them."""
 
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -200,6 +201,25 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
         render = SandboxedEnvironment(undefined=StrictUndefined).from_string(message).render
         assert render(job={"artifacts": {}}, url="URL").strip() == "URL", "AWX checks a message without artifacts"
         assert f"removed {chat[3].name}" in render(job={"artifacts": removal.stats["artifact_data"]}, url="URL")
+
+
+@pytest.mark.extended
+def test_advised_workflow_removes_a_member_that_no_list_has_had(tmp_path: Path, controller: Awx) -> None:
+    with beams(3, basename="chat") as chat:
+        join(chat)
+        repository = controller.repositories[_URL] = _repository(tmp_path, chat[:2])
+        policy = '    policy: {prune: true, prune_live: true, scope: ["{{ app }}@*"]}\n    driver_config:'
+        _replace(repository / "chat.cluster.yml", "    driver_config:", policy)
+        survey = [{"variable": "app", "question_name": "App", "type": "text", "required": False, "default": "chat"}]
+        _schedule(tmp_path, controller, {"schedule_awx_operations": ["remove"], "schedule_awx_survey": survey})
+        jobs = Jobs(controller, tmp_path)
+        jobs.volume = tmp_path / "state"
+        (job,) = jobs.launch("selfheal")
+        assert job.artifacts["selfheal_cluster"]["chat"]["refused"] == {chat[2].name: "never_listed"}, job.output
+        ((workflow, limit),) = re.findall(r'launch the template "(.+?)" with the limit (\w+)', job.output)
+        preview, last = jobs.launch_workflow(workflow, lambda _preview: is_whole(chat), limit)
+        assert "refused as never_listed" in preview.output, preview.output
+        assert (is_whole(chat[:2]), chat[2].peers()) == (True, set()), last.output
 
 
 @pytest.mark.long

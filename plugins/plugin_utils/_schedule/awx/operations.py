@@ -88,7 +88,8 @@ def find_workflow(session: Session) -> Result:
 def _describe_template(session: Session, part: str) -> dict[str, Any]:
     options = session.options
     variables = {
-        **(options.survey_defaults if part in CONVERGING else {}),  # the run must see the nodes that scheduled runs see
+        # These jobs must see the nodes that scheduled jobs see.
+        **(options.survey_defaults if part in (*CONVERGING, "preview_removals", "status") else {}),
         **options.job_variables,
         **_OWN_VARIABLES.get(part, {}),
         **({WATCHED_VARIABLE: {"name": options.name, "id": session.ids["schedule"]}} if part == "alert" else {}),
