@@ -12,12 +12,7 @@ breaking_changes:
   - >-
     rolling playbook - refuses to start if a task may reboot a machine whose members can never all stop. It only warned. Restart only
     the service, or skip these members.
-  - >-
-    schedule role - refuses to replace a host's schedule with one that heals none of its clusters. A copy of ``schedule.yml`` for
-    staging silently replaced the schedule of production. Set another ``schedule_name``, or first use ``schedule_state=absent``.
 minor_changes:
-  - >-
-    schedule role - its summary names the topologies that the schedule heals and, with systemd or cron, those that it no longer heals.
   - >-
     converge, rolling - one printed command accepts all doubts about a step, always through ``converge_policy_override``. For a Redis
     shard, one command removes the primary and its replicas. The result key ``overrides`` has ``risks``.

@@ -4,7 +4,6 @@
 """The action plugin that does the controller's work for the role ``schedule``: checks, files, trials and AWX."""
 
 import os
-from base64 import b64decode
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -15,7 +14,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._private_api import hide_task_source
-from ..module_utils._state.storage.schedules import ScheduleRecord, parse_record, public_record_path
+from ..module_utils._state.storage.schedules import ScheduleRecord, public_record_path
 from ..plugin_utils._inventory.cluster_file import describe_late_hooks
 from ..plugin_utils._inventory.extra_vars import describe_dropped_words
 from ..plugin_utils._inventory.source_options import PluginError
@@ -28,6 +27,12 @@ from ..plugin_utils._schedule.awx.session import Session
 from ..plugin_utils._schedule.awx.steps import STEPS, run_step
 from ..plugin_utils._schedule.finder import find_project
 from ..plugin_utils._schedule.ignored_variables import check_login, find_ignored_variables
+from ..plugin_utils._schedule.installed import (
+    encode_annotation,
+    find_annotation,
+    read_config_map_record,
+    read_host_record,
+)
 from ..plugin_utils._schedule.mentions import values_in_data
 from ..plugin_utils._schedule.outdated_lists import describe_outdated_list, may_become_current
 from ..plugin_utils._schedule.own_installation import Installation, find_own_installation
@@ -38,7 +43,10 @@ from ..plugin_utils._schedule.project import Controller
 from ..plugin_utils._schedule.replacement import describe_healed, refuse_replacement
 
 _SPEC = {
-    "step": {"required": True, "choices": ["prepare", "check", "show_trial", "finish", "alert", *STEPS]},
+    "step": {
+        "required": True,
+        "choices": ["prepare", "check", "show_trial", "record_in_kubernetes", "finish", "alert", *STEPS],
+    },
     "data": {"type": "dict", "default": {}},
 }
 _MACHINE_CONFIGS = ("~/.ansible.cfg", "/etc/ansible/ansible.cfg")
@@ -81,23 +89,16 @@ class ActionModule(ActionBase):
             self._check()
             return {}
         if step == "finish":
-            is_present = self._resolve("schedule_state") == "present"
-            was_tried = is_present and self._resolve("__schedule_can_try")
-            tried = self._resolve("__schedule_trial_verdict")["tried"] if was_tried else {}
-            found = self._resolve("__schedule_found")
-            topologies = self._read_topologies(found.get("project"), tried)
-            topologies.keep_record(is_present)
-            if is_present:
-                healed = describe_healed(_decode_record(found["installed"]), topologies.record)
-                line = f"\n  Heals:    {healed}" if topologies.record.topologies else ""
-                Display().display(f"{self._subject}: {data['text'].rstrip()}{line}")
+            self._finish(data["text"])
             return {}
+        if step == "record_in_kubernetes":
+            return self._record_in_kubernetes()
         if step == "show_trial":
             outcome = parse_trial_output(data["output"])
             tried = dict(outcome.clusters) if outcome else {}
             topologies = self._read_topologies(self._resolve("__schedule_project"), tried)
             if outcome:
-                refuse_replacement(_decode_record(self._resolve("__schedule_found")["installed"]), topologies.record)
+                refuse_replacement(self._read_installed(), topologies.full_record)
                 topologies.refuse_unseen_pauses(outcome.unpaused)
             result = _judge_trial_and_lists({**self._resolve("__schedule_trial_options"), **data})
             self._warn(result.pop("warnings"))
@@ -119,9 +120,11 @@ class ActionModule(ActionBase):
         is_present = self._resolve("schedule_state") == "present"
         found = self._find_files() if is_present and self._resolve("schedule_backend") != "awx" else {}
         topologies = self._read_topologies(found.get("project"))
-        found["installed"] = self._read_installed(topologies.record.name) if is_present else ""
+        is_on_host = is_present and self._resolve("schedule_backend") in ("systemd", "cron")
+        installed = self._read_host_record(topologies.record.name) if is_on_host else None
+        found["installed"] = installed and installed._asdict()
         if is_present and (self._task.check_mode or not self._resolve("__schedule_can_try")):
-            refuse_replacement(_decode_record(found["installed"]), topologies.record)
+            refuse_replacement(installed, topologies.full_record)
             topologies.refuse_unseen_pauses(None, self._resolve("schedule_backend") == "cron")
         return {"ignores_errors": bool(self._task.ignore_errors), "record": topologies.record._asdict(), **found}
 
@@ -132,12 +135,45 @@ class ActionModule(ActionBase):
         name, place = str(self._resolve("schedule_name")), str(self._resolve("__schedule_place"))
         return ScheduledTopologies(name, place, inventories, project["topologies"] if project else (), tried or {})
 
-    def _read_installed(self, name: str) -> str:
-        """Return the record of the host's schedule of this name in Base64, or an empty string."""
-        if self._resolve("schedule_backend") not in ("systemd", "cron"):
-            return ""
+    def _read_tried_topologies(self) -> ScheduledTopologies:
+        """Return the topologies, with what the trial on a host or in Kubernetes has found."""
+        was_tried = self._resolve("schedule_state") == "present" and self._resolve("__schedule_can_try")
+        tried = self._resolve("__schedule_trial_verdict")["tried"] if was_tried and not self._task.check_mode else {}
+        return self._read_topologies(self._resolve("__schedule_found").get("project"), tried)
+
+    def _read_host_record(self, name: str) -> ScheduleRecord | None:
         source: dict[str, object] = {"src": str(public_record_path(name))}
-        return str(self._execute_module("ansible.legacy.slurp", source, task_vars=self._variables).get("content", ""))
+        content = self._execute_module("ansible.legacy.slurp", source, task_vars=self._variables).get("content", "")
+        return read_host_record(str(content), [*map(str, self._resolve("__schedule_local_inventories"))])
+
+    def _read_installed(self) -> ScheduleRecord | None:
+        """Return the record that the schedule of this name had before this run of the role, if there was one."""
+        backend = self._resolve("schedule_backend")
+        if backend == "kubernetes":
+            config_map = self._resolve("__schedule_kubernetes_installed")
+            return read_config_map_record(config_map, str(self._resolve("__schedule_place")))
+        fields = self._resolve("__schedule_awx" if backend == "awx" else "__schedule_found")["installed"]
+        return ScheduleRecord(**fields) if fields else None
+
+    def _record_in_kubernetes(self) -> dict[str, str]:
+        """Refuse to replace the schedule of other clusters, and return the annotation for the ConfigMap."""
+        record = self._read_tried_topologies().full_record
+        refuse_replacement(self._read_installed(), record)
+        # The record has what the trial finds, and check mode runs no trial.
+        is_unknown = self._task.check_mode and self._resolve("__schedule_can_try")
+        earlier = find_annotation(self._resolve("__schedule_kubernetes_installed")) if is_unknown else ""
+        return {"annotation": earlier or encode_annotation(record)}
+
+    def _finish(self, summary: str) -> None:
+        topologies, is_present = self._read_tried_topologies(), self._resolve("schedule_state") == "present"
+        topologies.keep_record(is_present)
+        if is_present:
+            is_awx = self._resolve("schedule_backend") == "awx"
+            new = (
+                ScheduleRecord(**self._resolve("__schedule_awx_heals")["record"]) if is_awx else topologies.full_record
+            )
+            line = f"\n  Heals:    {describe_healed(self._read_installed(), new)}" if new.topologies else ""
+            Display().display(f"{self._subject}: {summary.rstrip()}{line}")
 
     def _check_ignored_settings(self) -> None:
         def resolve(name: str) -> Any:
@@ -194,6 +230,7 @@ class ActionModule(ActionBase):
             root, ids = plan["root"], {**plan["found"], **self._resolve("__schedule_awx_ids")}
         numbers = {part: int(number) for part, number in ids.items() if number}
         session = Session(options, AwxClient(options.login, root), numbers, self._task.check_mode)
+        session.is_trial = bool(self._resolve("__schedule_is_trial"))
         try:
             return run_step(step, session, data)
         finally:
@@ -208,13 +245,6 @@ class ActionModule(ActionBase):
             return str(self._loader.get_text_file_contents(path))
         except AnsibleError:
             return ""
-
-
-def _decode_record(content: str) -> ScheduleRecord | None:
-    try:
-        return parse_record(b64decode(content))
-    except ValueError, TypeError:  # the host has no such schedule, or no readable record
-        return None
 
 
 def _vault_password_files() -> list[str]:

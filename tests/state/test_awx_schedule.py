@@ -276,7 +276,7 @@ def test_state_set_up_is_predicted_and_renewed(site):
 
     elsewhere = site.run_role(trial=True, awx_state_host="https://127.0.0.1:9")
     assert (elsewhere.code, "set schedule_awx_state_host" in elsewhere.text) == (2, True), elsewhere.output
-    assert site.awx.all("schedules") == []
+    assert (site.awx.all("schedules"), site.awx.all("projects"), site.existing()) == ([], [], [])
     site.run_role(trial=True).ok()
     for template in site.awx.all("job_templates"):
         assert site.credential()["id"] in template["credentials"]

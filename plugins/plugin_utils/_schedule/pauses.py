@@ -30,6 +30,8 @@ from .scheduled_cluster import describe_scheduled_cluster
 class ScheduledTopologies:
     """The topologies of a schedule, as its cluster files on this controller have them.
 
+    ``full_record`` is stored with the schedule. ``record`` is the part that this controller may rely on.
+
     :param inventories: the schedule's inventory files and directories.
     :param names: the names of its topologies, if they are known. An encrypted file does not show them.
     :param tried: what a trial has found out about each topology.
@@ -59,12 +61,13 @@ class ScheduledTopologies:
         }
         for cluster in (one for one in clusters.values() if one["is_template"]):
             cluster["inventories"] = self._inventories
+        self.full_record = schedules.ScheduleRecord(name, place, topologies, [*map(label_file, files)], clusters)
         if not (place.startswith("host ") or self._inventories):
             # An installation in another Kubernetes cluster, with other values for the templates, has the same record.
             clusters = {
                 key: {**one, "nodes": {}, "sources": ""} if one["is_template"] else one for key, one in clusters.items()
             }
-        self.record = schedules.ScheduleRecord(name, place, topologies, [*map(label_file, files)], clusters)
+        self.record = self.full_record._replace(clusters=clusters)
 
     def refuse_unseen_pauses(self, unpaused: Collection[str] | None, is_cron: bool = False) -> None:
         """Raise ``PluginError`` if this controller has a pause for a topology that the schedule would not pause.

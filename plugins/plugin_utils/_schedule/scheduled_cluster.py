@@ -4,7 +4,7 @@
 """Describes a topology for a schedule's record, from its cluster file and the trial. Every user can read the record."""
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -17,9 +17,27 @@ from ...module_utils._state.storage.address import SCHEME, object_name, parse_ad
 from ...module_utils._state.storage.definitions import hash_written_source, read_definition
 from ...module_utils._state.storage.directory import list_directories_by_source
 from ...module_utils._state.storage.known_schedules import describe_topology
+from ...module_utils._state.storage.schedules import ScheduleRecord
 from ...module_utils._strategies import registry as strategies
 
 _ACCESS_OPTIONS = ("host", "context")
+
+
+def describe_schedule(
+    name: str,
+    place: str,
+    files: Sequence[str],
+    written: Mapping[str, Any],
+    tried: Mapping[str, Mapping[str, Any]] = frozendict(),
+) -> ScheduleRecord:
+    """Return a schedule's record, given the options of each topology (``written``) instead of its cluster files."""
+    clusters = {
+        str(key): describe_scheduled_cluster(
+            str(key), None, one if isinstance(one, Mapping) else {}, tried.get(key, {})
+        )
+        for key, one in written.items()
+    }
+    return ScheduleRecord(name, place, sorted(clusters), list(files), clusters)
 
 
 def describe_scheduled_cluster(

@@ -75,3 +75,9 @@ __schedule_kubernetes_strict_checks:
   - (?:Authority|Subject) Key Identifier marked critical
   - Basic Constraints of CA cert not marked critical
   - Subject empty and Subject Alt Name extension not critical
+# The ConfigMap of the schedule that this installation replaces. Without the API, the role cannot see that schedule.
+__schedule_kubernetes_earlier: >-
+  {{ [] if schedule_kubernetes_output is defined else __schedule_kubernetes_found.results | map(attribute='resources') | flatten }}
+__schedule_kubernetes_installed: >-
+  {{ __schedule_kubernetes_earlier | selectattr('kind', 'eq', 'ConfigMap') | first | default({})
+     if __schedule_kubernetes_earlier | selectattr('kind', 'in', ['CronJob', 'Deployment']) else {} }}

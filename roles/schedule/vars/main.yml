@@ -157,6 +157,9 @@ __schedule_own_units: "{{ __schedule_facts.own | difference([__schedule_cron_fil
 __schedule_unit: "{{ schedule_name }}.{{ 'service' if __schedule_loops else 'timer' }}"
 __schedule_other_unit: "{{ schedule_name }}.{{ 'timer' if __schedule_loops else 'service' }}"
 
+__schedule_switches_unit: >-
+  {{ (__schedule_own_units | map('basename') | sort)
+     == ([schedule_name ~ '.service', schedule_name ~ '.timer'] if __schedule_loops else [schedule_name ~ '.service']) }}
 # The intervals in minutes that cron supports. With any other, the last run of an hour or a day would come too early.
 __schedule_cron_times:
   1: "* * * * *"

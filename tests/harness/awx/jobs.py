@@ -21,6 +21,7 @@ import os
 import shutil
 import subprocess
 import sys
+from collections import defaultdict
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -84,13 +85,13 @@ class Jobs:
         self._controller = controller
         self._directory = directory / "awx"
         self._number = 0
-        self._hosts: dict[str, dict[str, Any]] = {}
+        self._hosts: dict[int | None, dict[str, dict[str, Any]]] = defaultdict(dict)  # by inventory
         self._group_variables: dict[str, dict[str, Any]] = {}
         self._imported: dict[int, Mapping[Path, bytes]] = {}
 
     def hosts(self) -> dict[str, dict[str, Any]]:
         """Return the variables of each imported host, keyed by host name."""
-        return dict(self._hosts)
+        return self._hosts[self._controller.all("inventory_sources")[0].get("inventory")].copy()
 
     def update_inventory(self, path: str, **environment: str) -> None:
         """Run an inventory update for the source with this path.
@@ -98,7 +99,9 @@ class Jobs:
         :param environment: variables for the update, in addition to the source's own.
         :raises UpdateFailed: the update failed and changed no host. The message is its output.
         """
-        source = self._controller.one("inventory_sources", source_path=path)
+        self._update(self._controller.one("inventory_sources", source_path=path), environment)
+
+    def _update(self, source: Mapping[str, Any], environment: Mapping[str, str]) -> None:
         root = self._runner_directory(source["source_project"])
         given = {**source_environment(source), **environment}
         env = {
@@ -112,7 +115,7 @@ class Jobs:
         if source.get("credential"):
             env |= self._inject(self._controller.get("credentials", source["credential"]), root)
         output = root / "artifacts" / "output.json"
-        inventory = root / "project" / path
+        inventory = root / "project" / source["source_path"]
         arguments = ("--list", "--export", "-i", inventory, "--output", output, "--playbook-dir", inventory.parent)
         done = self._run_command(root, env, "ansible-inventory", *arguments)
         shutil.rmtree(root / "env")
@@ -153,7 +156,7 @@ class Jobs:
             dependency = {"job_type": "inventory_update", "job_name": "update", "job_id": str(update["id"])}
             self._record(wanted, Job("failed", {}, "", {}), f"Previous Task Failed: {json.dumps(dependency)}")
             raise
-        names = sorted(self._hosts) if sources else []
+        names = sorted(self._hosts[wanted["inventory"]])
         count = max(1, min(wanted["job_slice_count"], len(names)))
         return [self._record(wanted, self._run(wanted, names[number::count])) for number in range(count)]
 
@@ -164,7 +167,7 @@ class Jobs:
         ]
         content = {path: path.read_bytes() for path in repository.rglob("*") if path.is_file()}
         if self._imported.get(source["id"]) != content:
-            self.update_inventory(source["source_path"])
+            self._update(source, {})
             self._imported[source["id"]] = content
 
     def _record(self, template: Mapping[str, Any], job: Job, explanation: str = "") -> Job:
@@ -216,7 +219,9 @@ class Jobs:
         for number in template.get("credentials", []):
             env |= self._inject(self._controller.get("credentials", number), root)
         shared = json.loads(self._controller.get("inventories", template["inventory"])["variables"] or "{}")
-        inventory = self._inventory_script(root, hosts, shared)
+        inventory = self._inventory_script(
+            root, {name: self._hosts[template["inventory"]][name] for name in hosts}, shared
+        )
         options = f"--forks {template['forks']}" * bool(template["forks"]) + (
             f" --limit {template['limit']}" if template["limit"] else ""
         )
@@ -271,8 +276,9 @@ class Jobs:
     def _import(self, source: Mapping[str, Any], listed: Mapping[str, Any]) -> None:
         """Add the hosts from the update. With the setting ``overwrite``, they replace this source's earlier ones."""
         self._group_variables |= {group: content.get("vars", {}) for group, content in listed.items()}
-        if source["overwrite"]:
-            self._hosts = {name: vars for name, vars in self._hosts.items() if vars["_source"] != source["id"]}
+        hosts = self._hosts[source.get("inventory")]
+        for name in [name for name, one in hosts.items() if source["overwrite"] and one["_source"] == source["id"]]:
+            del hosts[name]
         # AWX adds the variables of the group "all" to the inventory's own, and never removes any.
         if shared := listed["all"].get("vars"):
             inventory = self._controller.get("inventories", source["inventory"])
@@ -281,9 +287,9 @@ class Jobs:
         for name in dict.fromkeys(name for content in listed.values() for name in content.get("hosts", [])):
             groups = [group for group, content in listed.items() if name in content.get("hosts", [])]
             variables = listed["_meta"]["hostvars"].get(name, {})
-            self._hosts[name] = {"_source": source["id"], "_groups": groups, **variables}
+            hosts[name] = {"_source": source["id"], "_groups": groups, **variables}
 
-    def _inventory_script(self, root: Path, hosts: list[str], shared: Mapping[str, Any]) -> Path:
+    def _inventory_script(self, root: Path, hosts: Mapping[str, Mapping[str, Any]], shared: Mapping[str, Any]) -> Path:
         """Write the inventory script that AWX passes to Ansible for one slice's hosts."""
         data: dict[str, Any] = {"all": {"hosts": [], "children": [], "vars": shared}, "_meta": {"hostvars": {}}}
         # AWX keeps a group that has variables, also if it has no host.
@@ -292,9 +298,9 @@ class Jobs:
         }
         data["all"]["children"] = sorted(data.keys() - {"all", "_meta"})
         for name in hosts:
-            variables = {key: value for key, value in self._hosts[name].items() if key not in ("_source", "_groups")}
+            variables = {key: value for key, value in hosts[name].items() if key not in ("_source", "_groups")}
             data["_meta"]["hostvars"][name] = {**variables, "remote_tower_enabled": "true", "remote_tower_id": 1}
-            for group in self._hosts[name]["_groups"]:
+            for group in hosts[name]["_groups"]:
                 data.setdefault(group, {"hosts": [], "vars": self._group_variables[group]})["hosts"].append(name)
                 data["all"]["children"] = sorted({*data["all"]["children"], group})
         script = root / "inventory" / "hosts"

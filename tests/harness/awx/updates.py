@@ -137,7 +137,7 @@ def _update_source(awx: Awx, source: dict[str, Any], update: dict[str, Any]) -> 
         host["inventory_sources"] = sorted({*host["inventory_sources"], source["id"]})
         # ansible-inventory marks text that is not a template as unsafe.
         variables = {"topology_strategy": {"__ansible_unsafe": options["strategy"]}}
-        variables |= {f"topology_{key}": options[key] for key in ("memory", "on_event") if key in options}
+        variables |= {f"topology_{key}": options[key] for key in ("config", "memory", "on_event") if key in options}
         host["variables"] = json.dumps(variables)
 
 

@@ -70,11 +70,12 @@ class Control:
 
     @property
     def writes(self) -> list[str]:
-        """The changes since :meth:`forget_writes`, in the order of their requests."""
+        """The changes since :meth:`forget_writes`, in the order of their last requests. A dry run may come earlier."""
         before, after = self._before, self.objects
         paths = self._with_test_namespaces([one.path for one in self.api.requests if one.method != "GET"])
         changed = [key for key in {*before, *after} if before.get(key) != after.get(key)]
-        changed.sort(key=lambda key: paths.index(f"{_path(key[0], key[1])}/{key[2]}"))
+        last = {path: number for number, path in enumerate(paths)}
+        changed.sort(key=lambda key: last[f"{_path(key[0], key[1])}/{key[2]}"])
         return [f"{'apply' if key in after else 'delete'} {' '.join(key)}" for key in changed]
 
     def forget_writes(self) -> None:

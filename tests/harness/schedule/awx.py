@@ -18,8 +18,8 @@ MARK = "Made by the role selfheal.cluster.schedule for selfheal, organization "
 SECRET, ANOTHER = "hush-nobody-may-see-this", "nor-may-anybody-see-this"
 OURS = [
     "organizations",
-    "execution_environments",
     "credential_types",
+    "execution_environments",
     "credentials",
     "projects",
     "inventories",

@@ -254,3 +254,21 @@ def test_cron_job_is_created_and_removed_without_leftovers(schedule: Scheduler) 
     others = {f"{place}/other{file}" for place in ("/etc/selfheal", "/var/lib/selfheal") for file in ("", "/file")}
     assert left == {"/etc/selfheal", "/var/lib/selfheal", *others}
     assert changed(schedule.apply(schedule_state="absent")) == 0
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("backend", ["cron", "systemd"])
+def test_failed_change_of_the_backend_leaves_the_schedule(tmp_path: Path, backend: str) -> None:
+    other = "systemd" if backend == "cron" else "cron"
+    job = "/etc/cron.d/selfheal" if backend == "cron" else "/etc/systemd/system/selfheal.timer"
+    with scheduler(tmp_path, backend=backend, cron_user="root") as schedule:
+        schedule.inventory(idle={"strategy": "static", "config": {"nodes": []}})
+        schedule.apply().ok()
+        before = schedule.host.read(job)
+        schedule.host.write(f"{CONFIG_DIR}/NEW.secret", "a file of the user")
+        assert "is in the way" in schedule.apply(schedule_backend=other, schedule_secrets={"NEW": "secret"}).text
+        assert schedule.host.read(job) == before
+        if backend == "cron":
+            script = schedule.host.read(f"{CONFIG_DIR}/run")
+            assert schedule.apply(schedule_cron_log="/no-such-directory/log").code
+            assert schedule.host.read(f"{CONFIG_DIR}/run") == script

@@ -112,8 +112,8 @@ def test_kubernetes_objects_of_a_schedule_are_created_updated_and_removed(schedu
     # Change the workload kind and the namespace, and drop the secret. No old object may remain.
     schedule.topologies(chat_in(control, "other"))
     moved = [
-        *deleted(SECRET_OBJECT, "CronJob ops selfheal", "RoleBinding prod ops:selfheal", "Role prod ops:selfheal"),
         *applied("Role ops ops:selfheal:events", "RoleBinding ops ops:selfheal:events"),
+        *deleted(SECRET_OBJECT, "CronJob ops selfheal", "RoleBinding prod ops:selfheal", "Role prod ops:selfheal"),
         *applied("ServiceAccount ops selfheal", "Role other ops:selfheal", "RoleBinding other ops:selfheal"),
         *applied("Role ops ops:selfheal:state", "ConfigMap ops selfheal", "Deployment ops selfheal"),
     ]
@@ -127,6 +127,24 @@ def test_kubernetes_objects_of_a_schedule_are_created_updated_and_removed(schedu
     writes_of_run(schedule, control, state="absent", inventories=[])
     assert control.objects == {}, dump(control.objects)
     assert writes_of_run(schedule, control, state="absent", inventories=[]) == []
+
+
+@pytest.mark.long
+def test_rejected_object_or_copy_for_staging_leaves_the_schedule(schedule: Schedule, control: Control) -> None:
+    schedule.topologies(chat_in(control, "prod"))
+    production = schedule.inventory
+    schedule.run().ok()
+    before = dump(control.objects)
+    rejected = schedule.run(loop=True, secrets={}, kubernetes_resources={"requests": {"cpu": 2}, "limits": {"cpu": 1}})
+    assert "less than or equal to cpu limit" in rejected.text, rejected.output
+    schedule.inventory = production.with_name("staging.cluster.yml")
+    schedule.topologies(chat_in(control, "other"))
+    refused = schedule.run(inventories=[str(schedule.inventory)])
+    assert f"It heals chat of {production}" in refused.text, refused.output
+    assert dump(control.objects) == before
+    schedule.topologies({"talk": chat_in(control, "prod")["chat"]})
+    renamed = schedule.run(inventories=[str(schedule.inventory)]).ok()
+    assert f"Heals: talk ({schedule.inventory}). No longer: chat ({production})" in renamed.text
 
 
 def pop_checksum(objects: dict[str, Any]) -> str:

@@ -85,11 +85,16 @@ def read_topologies(path: str) -> Mapping[str, Any] | None:
 
 @lru_cache(maxsize=8)
 def _parse_file(path: str, _changed: int, _size: int) -> Mapping[str, Any] | None:
+    with open(path, "rb") as file:
+        return parse_topologies(file.read())
+
+
+def parse_topologies(content: bytes) -> Mapping[str, Any] | None:
+    """Return the topologies in the content of a cluster file, or None if it is invalid or encrypted."""
     loader: Any = type("AnyTagLoader", (getattr(yaml, "CSafeLoader", yaml.SafeLoader),), {})
     loader.add_multi_constructor("!", lambda _loader, tag, _node: tag)  # !vault and !unsafe
     try:
-        with open(path, "rb") as file:
-            document = yaml.load(file, loader)  # noqa: S506 (a safe loader)
+        document = yaml.load(content, loader)  # noqa: S506 (a safe loader)
     except yaml.YAMLError:
         return None
     topologies = document.get("topologies") if isinstance(document, Mapping) else None

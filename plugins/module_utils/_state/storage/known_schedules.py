@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ..._io.awx_job import current_awx_job
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.options import Topology
 from . import schedules
@@ -111,7 +112,8 @@ def find_folders_of_schedule(name: str, topology: str) -> list[str] | None:
 
 def describe_for_record(cluster: ListedCluster, discovery: Discovery | None) -> Any:
     """Return the key that a schedule's trial adds to the result key ``memory``. Other runs add none."""
-    if topologies_to_make_current() is None:
+    job = current_awx_job()
+    if topologies_to_make_current() is None and not (job and job.is_trial):
         return {}
     return {TRIAL_KEY: describe_topology(cluster.topology, discovery)}
 

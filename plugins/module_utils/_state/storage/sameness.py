@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describes a cluster as a value, and decides whether two descriptions are of the same cluster. Does no I/O.
 
-Pauses, claims and the choice of a schedule's state all use :func:`compare_clusters`.
+Pauses, claims, the choice of a schedule's state and the replacement of a schedule all use :func:`compare_clusters`.
 """
 
 from collections.abc import Mapping, Sequence, Set
@@ -108,6 +108,25 @@ def compare_clusters(own: ClusterDescription, other: ClusterDescription) -> Like
     # Unrelated clusters may have one node of the same name.
     may_overlap = not own.members or len(own.members & {*other.members, *other.nodes}) > 1
     return Likeness.OVERLAPPING if may_overlap else Likeness.OTHER
+
+
+def is_other_scheduled_cluster(old: ScheduleRecord, old_name: str, new: ScheduleRecord, new_name: str) -> bool:
+    """Return True if a topology of a new installation is not the cluster that an installed topology heals.
+
+    With the same files and inventories, the result is False, because an edit may replace all nodes of a cluster.
+    """
+    one, other = old.describe(old_name), new.describe(new_name)
+    has_other_inventories = one.inventories and other.inventories and set(one.inventories).isdisjoint(other.inventories)
+    if not (has_other_inventories or set(old.files).isdisjoint(new.files)):
+        return False
+    if one.nodes and other.nodes:
+        # Under one name, a single common node makes two lists the same cluster.
+        return compare_clusters(*(ClusterDescription(old_name, it.nodes) for it in (one, other))) < Likeness.UNKNOWN
+    # A trial resolves the path of a written list, which changes the digest.
+    may_differ_by_trial = bool(one.nodes or other.nodes) and one.is_template != other.is_template
+    if one.sources and other.sources and not may_differ_by_trial:
+        return one.sources != other.sources
+    return old_name != new_name
 
 
 def _has_same_origin(own: ClusterDescription, other: ClusterDescription) -> bool:

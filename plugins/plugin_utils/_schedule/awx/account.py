@@ -136,12 +136,13 @@ def find_credential(session: Session, job_template: AwxObject) -> AwxObject:
     tokens = session.client.all("credentials", page_size=PAGE_SIZE, **query)
     attached = [one["id"] for one in job_template.get("summary_fields", {}).get("credentials", ())]
     named = [one for one in tokens if one["name"] == options.name_of("state")]
-    own = sorted(filter(options.owns, tokens), key=lambda one: one["id"] not in attached)
+    lasting = (one for one in tokens if not one["name"].startswith(options.trial_prefix))
+    own = sorted(filter(options.owns, lasting), key=lambda one: one["id"] not in attached)
     return next(iter(named or own), {})
 
 
 def describe_credential(session: Session, secret: Mapping[str, str], host: str, ca_cert: str) -> Result:
-    """Return the name and the inputs of the credential. The result includes the token.
+    """Return the type and the inputs of the credential. The result includes the token.
 
     :param secret: the data of the token's Secret.
     :param ca_cert: the certificates with which the role verifies the API server, if the user gave any.
@@ -153,7 +154,7 @@ def describe_credential(session: Session, secret: Mapping[str, str], host: str, 
         "verify_ssl": True,
         "ssl_ca_cert": "\n".join(filter(None, authorities)),
     }
-    return {"name": session.options.name_of("state"), "type": CREDENTIAL_TYPE, "inputs": inputs}
+    return {"type": CREDENTIAL_TYPE, "inputs": inputs}
 
 
 def _find_stale_kinds(existing: Mapping[str, KubernetesObject]) -> list[str]:

@@ -11,10 +11,12 @@ from collections.abc import Mapping
 from ..._inventory.source_options import PluginError
 from .attachments import RECORD_VARIABLE, is_named, plan_attachments, report_detached_credentials
 from .client import AwxObject
+from .healed import describe_installed
 from .options import AwxOptions
 from .removal import check_no_rolling_job, list_own_operations
 from .rights import check_rights
 from .session import OPERATION_KINDS, Result, Session
+from .trial_objects import has_other_project, plan_trial_objects
 
 _NEW_CACHE = 300
 """The default of ``schedule_awx_cache`` for a new schedule. It is shorter than the default delay of a removal from a
@@ -35,19 +37,27 @@ def plan_installation(session: Session, found: Mapping[str, AwxObject]) -> Resul
     earlier_cache = found.get("project", {}).get("scm_update_cache_timeout", _NEW_CACHE)
     credential_type, earlier_type = describe_credential_type(options), found.get("credential_type", {})
     groups = None if options.instance_group is None else list(filter(None, [options.instance_group]))
+    organization = found.get("organization")
+    galaxy = session.client.all(f"organizations/{organization['id']}/galaxy_credentials") if organization else []
     needs = {
-        "organization": _needs_organization(session, found.get("organization")),
+        "organization": _needs_organization(options, organization, [one["name"] for one in galaxy]),
         "execution_environment": _needs_image(options, found),
         "credential_type": any(earlier_type.get(key) != credential_type[key] for key in ("inputs", "injectors")),
         "inventory": _needs_inventory(session, found.get("inventory"), groups),
         "alert_inventory": "alert_inventory" in wanted
         and _needs_inventory(session, found.get("alert_inventory"), groups),
     }
-    check_rights(session, found, needs)
+    target = {"name": options.name, "needs": needs, "instance_groups": groups}
+    trial = plan_trial_objects(session, found, target)
+    check_rights(session, found, needs, has_trial_objects=bool(trial))
+    if session.check_mode and has_other_project(session, found, target):
+        session.notices.append("a real run would first try the project, and refuse it if it heals only other clusters")
     report_detached_credentials(session, found)
     return {
-        "needs": needs,
-        "instance_groups": groups,
+        **target,
+        **describe_installed(session, found),
+        "trial": trial,
+        "earlier_galaxy_credentials": [str(one["id"]) for one in galaxy],
         "cache": earlier_cache if options.cache is None else options.cache,
         "credential_type": credential_type,
         "galaxy_credentials": list(options.galaxy_credentials),
@@ -105,7 +115,7 @@ def list_missing_objects(session: Session) -> Result:
 
 
 def _check_names_are_free(options: AwxOptions, found: Mapping[str, AwxObject], wanted: set[str]) -> None:
-    unused = {"organization", *OPERATION_KINDS} - wanted - ({"trial"} if options.has_trial else set())
+    unused = {"organization", *OPERATION_KINDS} - wanted
     unused |= set() if options.has_vault else {"vault_credential"}
     if foreign := [part for part, item in found.items() if part not in unused and not options.owns(item)]:
         raise PluginError(
@@ -129,11 +139,9 @@ def _plan_any_schedule(session: Session, name: str, template: int, start: str, i
     return {"id": earlier.get("id", ""), "rule": rule, "is_enabled": is_enabled, "differs": differs}
 
 
-def _needs_organization(session: Session, organization: AwxObject | None) -> bool:
-    options = session.options
+def _needs_organization(options: AwxOptions, organization: AwxObject | None, galaxy: list[str]) -> bool:
     if not organization:
         return True
-    galaxy = [one["name"] for one in session.client.all(f"organizations/{organization['id']}/galaxy_credentials")]
     if options.owns(organization):
         return sorted(galaxy) != sorted(options.galaxy_credentials)
     if options.galaxy_credentials and not galaxy:

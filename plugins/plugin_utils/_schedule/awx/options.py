@@ -45,6 +45,7 @@ class AwxOptions:
     instance_group: str | None = None
     project_credential: str = ""
     project_url: str = ""
+    project_branch: str = ""
     project_dir: str = ""
     playbook: str = "converge.yml"
     has_own_playbook: bool = False
@@ -68,6 +69,7 @@ class AwxOptions:
     update_timeout: int = 600
     slices: int = 1
     has_trial: bool = True
+    update_secrets: bool = True
     run_variables: Mapping[str, str] | None = None
 
     @property
@@ -83,6 +85,11 @@ class AwxOptions:
         """Return True if the role created this AWX object for this schedule."""
         return item.get("description") == self.mark
 
+    @property
+    def trial_prefix(self) -> str:
+        """The start of the names of a trial's objects. A schedule's name has no dot."""
+        return f"{self.name}.trial"
+
     def name_of(self, part: str) -> str:
         """Return the name of an object such as ``project`` or ``preview_removals``."""
         return f"{self.name} {part.replace('_', ' ')}"
@@ -94,7 +101,7 @@ class AwxOptions:
 
     @property
     def cluster_files(self) -> list[str]:
-        return [path for path in self.inventories if re.search("(?i:cluster)[.]ya?ml$", path)]
+        return list(filter(is_cluster_path, self.inventories))
 
     @property
     def file_secrets(self) -> list[str]:
@@ -143,6 +150,10 @@ class AwxOptions:
         return {question["variable"]: question["default"] for question in self.survey if "default" in question}
 
 
+def is_cluster_path(path: str) -> bool:
+    return bool(re.search("(?i:cluster)[.]ya?ml$", path))
+
+
 def read_options(resolve: Callable[[str], Any]) -> AwxOptions:
     """Return the options. Values from the command line are strings, which this converts.
 
@@ -171,6 +182,8 @@ def read_options(resolve: Callable[[str], Any]) -> AwxOptions:
         login=Login(host, token, username, password, boolean(resolve("schedule_awx_validate_certs"))),
         is_present=text("state") == "present",
         project_credential=text("awx_project_credential"),
+        project_branch=text("awx_project_branch"),
+        update_secrets=boolean(resolve("schedule_awx_update_secrets") or False),
         has_own_playbook=text("playbook") != "selfheal.cluster.converge",
         inventories=names("awx_inventories") or names("inventories"),
         secrets=list(resolve("schedule_secrets")),

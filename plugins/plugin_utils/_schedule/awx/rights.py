@@ -9,7 +9,7 @@ from ....module_utils._io.text import truncate
 from ..._inventory.source_options import PluginError
 from .attachments import is_named
 from .client import PAGE_SIZE, AwxObject
-from .session import Session
+from .session import OPERATION_KINDS, Session
 
 _GALAXY_TYPE = "Ansible Galaxy/Automation Hub API Token"
 _ALERT_TYPE = "Red Hat Ansible Automation Platform"
@@ -19,11 +19,18 @@ _ADVICE = {
 }
 
 
-def check_rights(session: Session, found: Mapping[str, AwxObject], needs: Mapping[str, bool]) -> None:
+def check_rights(
+    session: Session, found: Mapping[str, AwxObject], needs: Mapping[str, bool], has_trial_objects: bool
+) -> None:
     """Fail with every missing right, and every listed object that the user cannot use.
 
     :param needs: whether the role must create or change each of these objects.
+    :param has_trial_objects: whether the role creates each object once more, for a trial.
     """
+    if has_trial_objects:
+        kept = ("organization",) if session.options.has_trial else ("organization", "job_template", *OPERATION_KINDS)
+        found = {part: item for part, item in found.items() if part in kept}
+        needs = {**needs, "inventory": True}
     problems = [] if session.is_superuser else list(_find_missing_rights(session, found, needs))
     if problems := [*problems, *_find_unusable_objects(session, found, needs)]:
         raise PluginError(f"{'. '.join(problems)}. Nothing was changed.")

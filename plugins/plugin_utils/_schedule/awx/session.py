@@ -31,6 +31,7 @@ class Session:
     """One step's view of AWX.
 
     ``ids``: the ID of each object that the role has found or created so far. Check mode creates none.
+    ``is_trial``: whether ``ids`` are those of the trial's objects.
     ``output``, ``notices``, ``warnings``: the lines of a job's output, and the messages, to show to the user.
     """
 
@@ -38,6 +39,7 @@ class Session:
     client: AwxClient
     ids: Mapping[str, int] = field(default_factory=dict)
     check_mode: bool = False
+    is_trial: bool = False
     output: list[str] = field(default_factory=list)
     notices: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
@@ -51,9 +53,10 @@ class Session:
         """Return the address of a page of the web interface."""
         return f"{self.options.login.server}/#/{page}"
 
-    def list_own(self, kind: str) -> list[AwxObject]:
-        """Return the objects of one kind that the role created, whatever their names."""
-        return self.client.all(kind, page_size=PAGE_SIZE, description=self.options.mark)
+    def list_own(self, kind: str, of_trials: bool = False) -> list[AwxObject]:
+        """Return the objects of one kind that the role created for trials, or else for the schedule."""
+        own = self.client.all(kind, page_size=PAGE_SIZE, description=self.options.mark)
+        return [one for one in own if one["name"].startswith(self.options.trial_prefix) == of_trials]
 
     def find_named(self) -> dict[str, AwxObject]:
         """Return the objects that have the names of the schedule's parts. They may belong to someone else."""

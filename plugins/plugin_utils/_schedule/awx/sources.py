@@ -137,10 +137,9 @@ def _find_cause(session: Session, kind: str, update: Mapping[str, Any]) -> str:
 
 
 def _update_error(session: Session, problem: str, cause: str) -> PluginError:
-    return PluginError(
-        f"{problem}: {cause.rstrip('.')}. The full log is at {session.link('jobs')}. Fix the cause and run the role "
-        "again to retry."
-    )
+    # AWX deletes the log of an update with the trial's objects.
+    more = "No schedule was changed" if session.is_trial else f"The full log is at {session.link('jobs')}"
+    return PluginError(f"{problem}: {cause.rstrip('.')}. {more}. Fix the cause and run the role again to retry.")
 
 
 def _read_sources(session: Session) -> dict[str, AwxObject]:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..._inventory.source_options import PluginError
-from . import account, installation, notifications, operations, removal, sources, trial
+from . import account, healed, installation, notifications, operations, removal, sources, trial, trial_objects
 from .client import DEFAULT_ROOT, RequestError
 from .options import find_problems
 from .playbooks import find_missing_playbooks
@@ -61,7 +61,7 @@ _FUNCTIONS: tuple[Callable[..., Result], ...] = (
     *(sources.explain_project_update, sources.explain_source_update),
     *(installation.plan_schedule, installation.plan_alert_schedule, installation.list_missing_objects),
     *(notifications.plan_copies, operations.plan_operations, operations.find_workflow),
-    *(trial.plan_trial, trial.judge_trial),
+    *(trial.plan_trial, trial.judge_trial, trial_objects.find_trial_objects, healed.compare_healed),
     *(removal.find_pending_jobs, removal.find_unapproved_jobs),
     *(removal.find_obsolete_credentials, removal.inspect_organization),
 )

@@ -19,7 +19,7 @@ _SSH_ADVICE = (
     "A hook that uses SSH needs your inventory in schedule_awx_inventories, and a machine credential with the user "
     "name in schedule_awx_credentials. "
 )
-_SCHEDULE_STAYS = "The earlier schedule still runs, with the new project, image and secrets. "
+_SCHEDULE_STAYS = "The earlier schedule still runs, and was not changed. "
 
 
 def plan_trial(session: Session, variables: Mapping[str, Any]) -> Result:
@@ -37,6 +37,8 @@ def plan_trial(session: Session, variables: Mapping[str, Any]) -> Result:
 
 def judge_trial(session: Session, template: Mapping[str, Any], launch: Mapping[str, Any], state_host: str) -> Result:
     """Show the trial's table, and return in ``outdated`` why the jobs would remove no member, if that is so.
+
+    ``tried`` has what the trial found about each topology.
 
     :param template: the result of the module that created the trial's template.
     :param launch: the result of the module that launched the job and waited for it.
@@ -74,7 +76,7 @@ def judge_trial(session: Session, template: Mapping[str, Any], launch: Mapping[s
             unread,
             f"The job is at {page}. Correct the cause above, or set schedule_trial: false if the cluster is down",
         )
-    return {"outdated": _describe_outdated(session.options, list(outcome.superseded))}
+    return {"outdated": _describe_outdated(session.options, list(outcome.superseded)), "tried": dict(outcome.clusters)}
 
 
 def _describe_outdated(options: AwxOptions, topologies: list[str]) -> str:

@@ -2,44 +2,40 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Create the credential type
-  awx.awx.credential_type:
-    name: "{{ __schedule_awx.credential_type.name }}"
-    description: "{{ __schedule_awx.mark }}"
-    kind: cloud
-    inputs: "{{ __schedule_awx.credential_type.inputs }}"
-    injectors: "{{ __schedule_awx.credential_type.injectors }}"
-  register: __schedule_awx_applied_type
-  when: __schedule_awx_secrets | length > 0 and __schedule_awx.needs.credential_type
-
 - name: Create the credential
   awx.awx.credential:
-    name: "{{ schedule_name }}"
+    name: "{{ __schedule_awx_target.name }}"
     description: "{{ __schedule_awx.mark }}"
     organization: "{{ __schedule_awx_ids.organization }}"
     credential_type: "{{ __schedule_awx_ids.credential_type }}"
     inputs: "{{ __schedule_awx_secrets }}"
     update_secrets: false
   register: __schedule_awx_applied_credential
+  changed_when: __schedule_awx_applied_credential is changed and not __schedule_is_trial
   no_log: true
-  when: __schedule_awx_secrets | length > 0 and __schedule_awx_ids.credential_type != '' and __schedule_awx_ids.organization != ''
+  when:
+    - __schedule_awx_secrets | length > 0 and __schedule_awx_ids.credential_type != '' and __schedule_awx_ids.organization != ''
+    - "'credential' not in __schedule_awx_kept"
 
 # AWX refuses to inject ANSIBLE_VAULT_PASSWORD_FILE, and has a credential type of its own instead
 - name: Create the Vault credential
   awx.awx.credential:
-    name: "{{ schedule_name }} vault"
+    name: "{{ __schedule_awx_target.name }} vault"
     description: "{{ __schedule_awx.mark }}"
     organization: "{{ __schedule_awx_ids.organization }}"
     credential_type: Vault
     inputs: "{{ __schedule_awx_vault_inputs }}"
     update_secrets: false
   register: __schedule_awx_applied_vault
+  changed_when: __schedule_awx_applied_vault is changed and not __schedule_is_trial
   no_log: true
-  when: "'ANSIBLE_VAULT_PASSWORD' in schedule_secrets and __schedule_awx_ids.organization != ''"
+  when:
+    - "'ANSIBLE_VAULT_PASSWORD' in schedule_secrets and __schedule_awx_ids.organization != ''"
+    - "'vault_credential' not in __schedule_awx_kept"
 
 - name: Create the credential for the state
   awx.awx.credential:
-    name: "{{ __schedule_awx.found.state_credential | default(__schedule_awx_state_name) }}"
+    name: "{{ __schedule_awx_target.found.state_credential | default(__schedule_awx_state_name) }}"
     new_name: "{{ __schedule_awx_state_name }}"
     description: "{{ __schedule_awx.mark }}"
     organization: "{{ __schedule_awx_ids.organization }}"
@@ -47,6 +43,7 @@
     inputs: "{{ __schedule_awx_token.inputs }}"
     update_secrets: false
   register: __schedule_awx_applied_state
+  changed_when: __schedule_awx_applied_state is changed and not __schedule_is_trial
   no_log: true
   when: __schedule_awx_state_name != '' and __schedule_awx_ids.organization != ''
 
@@ -68,4 +65,4 @@
   no_log: true
   when:
     - schedule_awx_update_secrets | bool or __schedule_item == 'state_credential'
-    - __schedule_awx_ids[__schedule_item] != '' and not ansible_check_mode
+    - __schedule_awx_ids[__schedule_item] != '' and not (ansible_check_mode or __schedule_is_trial)

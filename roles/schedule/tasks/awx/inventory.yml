@@ -4,15 +4,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Create the inventory
   awx.awx.inventory:
-    name: "{{ schedule_name }}"
+    name: "{{ __schedule_awx_target.name }}"
     description: "{{ __schedule_awx.mark }}"
     organization: "{{ __schedule_awx_ids.organization }}"
     # If this is omitted, check mode reports a change
     kind: ""
-    instance_groups: "{{ omit if __schedule_awx.instance_groups is none else __schedule_awx.instance_groups }}"
-    prevent_instance_group_fallback: "{{ omit if __schedule_awx.instance_groups is none else __schedule_awx.instance_groups is truthy }}"
+    instance_groups: "{{ omit if __schedule_awx_target.instance_groups is none else __schedule_awx_target.instance_groups }}"
+    prevent_instance_group_fallback: "{{ omit if __schedule_awx_target.instance_groups is none else __schedule_awx_target.instance_groups is truthy }}"
   register: __schedule_awx_applied_inventory
-  when: __schedule_awx_ids.organization != '' and __schedule_awx.needs.inventory
+  changed_when: __schedule_awx_applied_inventory is changed and not __schedule_is_trial
+  when: __schedule_awx_ids.organization != '' and __schedule_awx_target.needs.inventory
 
 - name: Create the sources of the inventory
   ansible.builtin.include_tasks: awx/sources.yml

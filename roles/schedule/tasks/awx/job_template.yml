@@ -15,7 +15,7 @@
     credentials: "{{ __schedule_awx_job_credentials }}"
     # With alerts, the template stops notifying only after their schedule exists
     notification_templates_error: "{{ omit if schedule_awx_alert_credential else __schedule_awx.notify.job_template.error }}"
-    extra_vars: "{{ __schedule_awx.job_variables }}"
+    extra_vars: "{{ __schedule_awx.job_variables | combine(__schedule_awx_heals.variables) }}"
     forks: "{{ schedule_awx_forks }}"
     job_slice_count: "{{ schedule_awx_slices }}"
     timeout: "{{ __schedule_deadline }}"

@@ -16,37 +16,35 @@
   register: __schedule_awx_applied_organization
   when: __schedule_awx.needs.organization
 
-- name: Create the execution environment
-  awx.awx.execution_environment:
-    name: "{{ schedule_name }}"
+- name: Create the credential type
+  awx.awx.credential_type:
+    name: "{{ __schedule_awx.credential_type.name }}"
     description: "{{ __schedule_awx.mark }}"
-    organization: "{{ __schedule_awx_ids.organization }}"
-    image: "{{ schedule_awx_image }}"
-    pull: "{{ schedule_awx_image_pull }}"
-    credential: "{{ schedule_awx_image_credential | default(omit) }}"
-  register: __schedule_awx_applied_image
-  when: __schedule_awx_ids.organization != '' and __schedule_awx.needs.execution_environment
+    kind: cloud
+    inputs: "{{ __schedule_awx.credential_type.inputs }}"
+    injectors: "{{ __schedule_awx.credential_type.injectors }}"
+  register: __schedule_awx_applied_type
+  when: __schedule_awx_secrets | length > 0 and __schedule_awx.needs.credential_type
 
-- name: Create the credentials
-  ansible.builtin.import_tasks: credential.yml
+- name: Try the new settings before the schedule's objects change
+  ansible.builtin.include_tasks: awx/trial_objects.yml
+  vars:
+    __schedule_is_trial: true
+  when: __schedule_awx.trial is truthy
 
-- name: Create the project
-  ansible.builtin.import_tasks: project.yml
+- name: Remove the objects of an interrupted trial
+  ansible.builtin.include_tasks: awx/remove_trial.yml
+  when: __schedule_awx.trial is falsy
 
-- name: Create the inventory
-  ansible.builtin.import_tasks: inventory.yml
+- name: Create the image, the credentials, the project and the inventory
+  ansible.builtin.import_tasks: resources.yml
 
-# The checks come first, so that a schedule that cannot work is never created
-- name: Check the imported topologies
+- name: Describe the clusters that the schedule heals
   selfheal.cluster.schedule_step:
-    step: check_topologies
-    data:
-      sources: "{{ __schedule_awx_sources.cluster_files }}"
+    step: compare_healed
+    data: "{{ __schedule_awx_known_clusters }}"
+  register: __schedule_awx_heals
   when: __schedule_awx_has_sources
-
-- name: Try the project
-  ansible.builtin.include_tasks: awx/trial.yml
-  when: __schedule_has_trial
 
 - name: Create the job template and its schedule
   ansible.builtin.import_tasks: job_template.yml

@@ -4,19 +4,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Create the project
   awx.awx.project:
-    name: "{{ schedule_name }} project"
+    name: "{{ __schedule_awx_target.name }} project"
     description: "{{ __schedule_awx.mark }}"
     organization: "{{ __schedule_awx_ids.organization }}"
     scm_type: git
     scm_url: "{{ schedule_awx_project_url }}"
     scm_branch: "{{ schedule_awx_project_branch }}"
-    credential: "{{ schedule_awx_project_credential | default(omit) }}"
+    credential: "{{ schedule_awx_project_credential | default(__schedule_awx_target.project_credential | default(omit, true)) }}"
     scm_update_on_launch: true
     scm_update_cache_timeout: "{{ __schedule_awx.cache }}"
     timeout: "{{ __schedule_awx_update_timeout }}"
     # The module would wait only for the first update. The next task waits for every update.
     wait: false
   register: __schedule_awx_applied_project
+  changed_when: __schedule_awx_applied_project is changed and not __schedule_is_trial
   when: __schedule_awx_ids.organization != ''
 
 - name: Update the project and report any failure
@@ -28,6 +29,7 @@
         interval: 1
         timeout: "{{ __schedule_awx_update_timeout }}"
       register: __schedule_awx_project_update
+      changed_when: __schedule_awx_project_update is changed and not __schedule_is_trial
   rescue:
     - name: Fail with the cause from the update's log
       selfheal.cluster.schedule_step:

@@ -29,6 +29,9 @@
     - name: Cancel the pending sliced jobs
       ansible.builtin.import_tasks: cancel_workflow_jobs.yml
 
+- name: Remove the objects of an interrupted trial
+  ansible.builtin.include_tasks: awx/remove_trial.yml
+
 - name: Remove the operations
   ansible.builtin.include_tasks: awx/remove_operations.yml
   when: __schedule_awx.obsolete_operations | length > 0

@@ -30,6 +30,7 @@
     loop_var: __schedule_item
     label: "{{ __schedule_item.path }}"
   register: __schedule_awx_applied_sources
+  changed_when: __schedule_awx_applied_sources is changed and not __schedule_is_trial
 
 - name: Find the inventory sources to remove and to update
   selfheal.cluster.schedule_step:

@@ -10,6 +10,7 @@
     interval: 1
     timeout: "{{ __schedule_awx_update_timeout }}"
   register: __schedule_awx_update
+  changed_when: __schedule_awx_update is changed and not __schedule_is_trial
   failed_when: false
 
 - name: Report or repair a failed update
@@ -29,6 +30,7 @@
         name: "{{ __schedule_awx_source.name }}"
         inventory: "{{ __schedule_awx_ids.inventory }}"
         source_vars: "{{ __schedule_awx_repair.environment }}"
+      changed_when: not __schedule_is_trial
 
 # The repair is offered only once. The condition is not inherited, because the included tasks change it.
 - name: Update the repaired inventory source

@@ -16,16 +16,25 @@
       ansible.builtin.include_tasks: host/trial.yml
       when: __schedule_has_trial
 
-    - name: Remove the schedule's previous systemd units
-      ansible.builtin.include_tasks: systemd/remove.yml
-      when: __schedule_own_units | length > 0
+    # Before the script is replaced, because the new script cannot run without its log
+    - name: Create the log file
+      ansible.builtin.file: &log
+        path: "{{ schedule_cron_log }}"
+        state: touch
+        # Do not let root change the owner of the target of a symlink that the user planted
+        follow: false
+        access_time: preserve
+        modification_time: preserve
+        owner: "{{ __schedule_cron_user }}"
+        mode: "0640"
+      when: schedule_cron_log is defined and schedule_cron_log | dirname != __schedule_home
 
-    # Hold the lock, because an active run of the previous user would create more files that the new user cannot change
-    - name: Transfer the schedule's home directory to schedule_cron_user
-      ansible.builtin.command:
-        argv: "{{ __schedule_cron_under_lock + ['chown', '-hR', __schedule_cron_user, __schedule_home] }}"
-        removes: "{{ __schedule_home }}/lock"
-      when: __schedule_facts.owner | difference([__schedule_cron_user]) | length > 0
+    - name: Take over from systemd, or from another user
+      ansible.builtin.include_tasks: cron/take_over.yml
+      vars: &script
+        __schedule_own_files:
+          run: "{{ lookup('ansible.builtin.template', 'cron/run.j2') }}"
+      when: __schedule_own_units | length > 0 or __schedule_facts.owner | difference([__schedule_cron_user]) | length > 0
 
     # Write the script before the home directory, because removal cleans up the home directory only if the script exists
     - name: Install the project, the secrets and the script that cron starts
@@ -36,9 +45,7 @@
         prune: true
         lock: "{{ __schedule_home }}/lock"
         lock_timeout: "{{ __schedule_deadline + 60 }}"
-      vars:
-        __schedule_own_files:
-          run: "{{ lookup('ansible.builtin.template', 'cron/run.j2') }}"
+      vars: *script
 
 - name: Publish the schedule's topologies
   ansible.builtin.import_tasks: ../host/publish.yml
@@ -59,17 +66,9 @@
     owner: "{{ __schedule_cron_user }}"
     mode: "0700"
 
-- name: Create the log file
-  ansible.builtin.file:
-    path: "{{ schedule_cron_log }}"
-    state: touch
-    # Do not let root change the owner of the target of a symlink that the user planted
-    follow: false
-    access_time: preserve
-    modification_time: preserve
-    owner: "{{ __schedule_cron_user }}"
-    mode: "0640"
-  when: schedule_cron_log is defined
+- name: Create a log file in the schedule's home directory
+  ansible.builtin.file: *log
+  when: schedule_cron_log is defined and schedule_cron_log | dirname == __schedule_home
 
 - name: Write the cron job
   ansible.builtin.template:

@@ -51,6 +51,8 @@
       {{ (__schedule_kubernetes_found.results | selectattr('__schedule_item.kind', 'eq', 'ServiceAccount') | first).resources[0].metadata.annotations
          | default({}, true) }}
     __schedule_kubernetes_role_namespaces: "{{ __schedule_kubernetes_marks[__schedule_kubernetes_mark] | default('') | split(',') | select }}"
+    __schedule_kubernetes_others: >-
+      {{ __schedule_kubernetes_objects | rejectattr('kind', 'eq', 'Secret') | rejectattr('metadata.name', 'search', ':.*:events$') }}
     __schedule_kubernetes_leftovers: >-
       {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
            '__schedule_role_namespaces': __schedule_kubernetes_role_namespaces,
@@ -149,6 +151,37 @@
             __schedule_state_namespaces: "{{ __schedule_role_namespaces }}"
             __schedule_kinds: [Secret]
 
+    - name: Compare the clusters with those of the installed schedule
+      selfheal.cluster.schedule_step:
+        step: record_in_kubernetes
+      register: __schedule_kubernetes_record
+      when: schedule_state == 'present'
+
+    # An admission rule, a quota or a missing permission must stop the role before it removes or changes an object.
+    # A dry run creates no Role, and Kubernetes refuses a binding to a missing Role.
+    - name: Test whether Kubernetes accepts the new objects
+      kubernetes.core.k8s:
+        definition: "{{ lookup('ansible.builtin.template', 'kubernetes/objects.yml.j2') | from_yaml_all }}"
+        apply: true
+        server_side_apply: &managed
+          field_manager: selfheal.cluster
+          force_conflicts: true
+      check_mode: true
+      diff: false
+      changed_when: false
+      no_log: "{{ __schedule_kubernetes_batch[0].kind == 'Secret' }}"
+      loop: >-
+        {{ [__schedule_kubernetes_others | rejectattr('kind', 'eq', 'RoleBinding'),
+            __schedule_kubernetes_objects | selectattr('kind', 'eq', 'Secret')] | select }}
+      loop_control:
+        loop_var: __schedule_kubernetes_batch
+        label: "{{ __schedule_kubernetes_batch | map(attribute='kind') | join(', ') }}"
+      when: __schedule_kubernetes_workloads | length > 0 and not ansible_check_mode
+
+    - name: Apply the Role for Events
+      ansible.builtin.include_tasks: kubernetes/events.yml
+      when: schedule_state == 'present' and __schedule_kubernetes_wants_events
+
     # Secrets have their own task with no_log, because the API's response may contain them.
     - name: Remove the secrets that are no longer needed
       kubernetes.core.k8s:
@@ -168,18 +201,12 @@
       kubernetes.core.k8s:
         definition: "{{ lookup('ansible.builtin.template', 'kubernetes/objects.yml.j2') | from_yaml_all }}"
         apply: true
-        server_side_apply: &managed
-          field_manager: selfheal.cluster
-          force_conflicts: true
+        server_side_apply: *managed
       diff: false
       no_log: true
       when: __schedule_kubernetes_batch | length > 0
       vars:
         __schedule_kubernetes_batch: "{{ __schedule_kubernetes_objects | selectattr('kind', 'eq', 'Secret') }}"
-
-    - name: Apply the Role for Events
-      ansible.builtin.include_tasks: kubernetes/events.yml
-      when: schedule_state == 'present' and __schedule_kubernetes_wants_events
 
     # One batch is much faster. With --diff, each object is applied separately so that its diff is shown.
     - name: Apply the other objects
@@ -194,8 +221,7 @@
         label: "{{ [__schedule_kubernetes_batch] | flatten | map(attribute='kind') | join(', ') }}"
         break_when: __schedule_kubernetes_applied is failed
       vars:
-        __schedule_kubernetes_others: >-
-          {{ __schedule_kubernetes_objects | rejectattr('kind', 'eq', 'Secret') | rejectattr('metadata.name', 'search', ':.*:events$') }}
+        __schedule_kubernetes_heals: "{{ __schedule_kubernetes_record.annotation }}"
 
     - name: Report that the schedule is off
       ansible.builtin.debug:

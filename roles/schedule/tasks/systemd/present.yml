@@ -17,6 +17,16 @@
     __schedule_user: root
   when: __schedule_has_trial and schedule_systemd_start | bool
 
+- name: Check that the files can be installed, before the previous schedule is stopped
+  selfheal.cluster.schedule_files: &files
+    directory: "{{ __schedule_directory }}"
+    owner: root
+    files: "{{ __schedule_contents }}"
+    lock: "{{ __schedule_directory }}"
+  check_mode: true
+  changed_when: false
+  when: __schedule_has_cron_job or __schedule_switches_unit
+
 - name: Remove the schedule's previous cron job
   ansible.builtin.include_tasks: cron/remove.yml
   when: __schedule_has_cron_job
@@ -25,16 +35,10 @@
   ansible.builtin.include_tasks: systemd/stop.yml
   vars:
     __schedule_units_to_stop: ["{{ __schedule_other_unit }}"]
-  when: >-
-    (__schedule_own_units | map('basename') | sort)
-    == ([schedule_name ~ '.service', schedule_name ~ '.timer'] if __schedule_loops else [schedule_name ~ '.service'])
+  when: __schedule_switches_unit
 
 - name: Install the project and the secrets
-  selfheal.cluster.schedule_files: &files
-    directory: "{{ __schedule_directory }}"
-    owner: root
-    files: "{{ __schedule_contents }}"
-    lock: "{{ __schedule_directory }}"
+  selfheal.cluster.schedule_files: *files
   register: __schedule_installed
 
 - name: Publish the schedule's topologies

@@ -4,12 +4,14 @@
 """The installation of a schedule neither hides a pause nor lets a later one go unseen."""
 
 import json
+from base64 import b64encode
 from contextlib import nullcontext
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule import installed
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.replacement import (
     describe_healed,
@@ -79,8 +81,42 @@ def test_schedule_is_not_replaced_by_one_of_other_clusters(tmp_path, path, nodes
     new = scheduled(File(tmp_path / path / "app.cluster.yml", *nodes)).record
     with pytest.raises(PluginError, match="another schedule_name") if is_refused else nullcontext():
         refuse_replacement(old, new)
-    refuse_replacement(old._replace(clusters={}), new)  # a record of release 2 proves nothing
     assert ("No longer: chat" in describe_healed(old, new)) == is_refused
+
+
+def static_file(path, name, node):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(json.dumps({"topologies": {name: {"strategy": "static", "config": {"nodes": [node]}}}}))
+    return ScheduledTopologies("nightly", "namespace ops", [str(path)], ()).full_record
+
+
+@pytest.mark.parametrize("stored", ["host of release 2", "ConfigMap of release 2", "annotation"])
+@pytest.mark.parametrize(("node", "is_refused"), [("a@10.0.0.1", False), ("a@10.0.0.2", True)])
+def test_each_form_of_an_installed_schedule_shows_its_clusters(tmp_path, stored, node, is_refused):
+    (tmp_path / ".git").mkdir()
+    production, staging = tmp_path / "production/app.cluster.yml", tmp_path / "staging/app.cluster.yml"
+    record, new = static_file(production, "chat", "a@10.0.0.1"), static_file(staging, "chat", node)
+    if stored == "host of release 2":
+        old = installed.read_host_record(
+            b64encode(json.dumps(record._replace(clusters={})._asdict()).encode()), [staging]
+        )
+    elif stored == "annotation":
+        metadata = {"name": "nightly", "annotations": {"selfheal.cluster/heals": installed.encode_annotation(record)}}
+        old = installed.read_config_map_record({"metadata": metadata}, record.place)
+    else:
+        data = {"app.cluster.yml": production.read_text(), "hook.j2": "{% a: ["}
+        old = installed.read_config_map_record({"metadata": {"name": "nightly"}, "data": data}, record.place)
+    with pytest.raises(PluginError, match="another schedule_name") if is_refused else nullcontext():
+        refuse_replacement(old, new)
+
+
+def test_record_with_only_names_is_judged_by_them(tmp_path):
+    old = static_file(tmp_path / "a.cluster.yml", "chat", "a@10.0.0.1")
+    large = old._replace(clusters={"chat": {"nodes": {f"a@host{number}": None for number in range(10_000)}}})
+    names = schedules.parse_record(installed.encode_annotation(large).encode())
+    refuse_replacement(names, static_file(tmp_path / "b.cluster.yml", "chat", "a@10.0.0.2"))
+    with pytest.raises(PluginError, match="another schedule_name"):
+        refuse_replacement(names, static_file(tmp_path / "b.cluster.yml", "web", "a@10.0.0.2"))
 
 
 def test_summary_names_the_topologies_that_a_schedule_heals_and_has_dropped(tmp_path):

@@ -40,10 +40,10 @@ def test_account_of_another_awx_is_never_replaced(site):
     assert site.run("check_account", existing=theirs, earlier_namespace="") == {"own": [], "stale": []}
 
 
-def test_name_of_the_credential_does_not_depend_on_its_token(empty):
+def test_credential_has_the_token_and_both_authorities(empty):
     secret = {"token": "dG9rZW4=", "ca.crt": "b25lCg=="}
     credential = empty.run("describe_credential", secret=secret, host="https://k.test", ca_cert="two")
-    assert (credential["name"], credential["inputs"]["ssl_ca_cert"]) == ("heal state", "one\ntwo")
+    assert (credential["inputs"]["bearer_token"], credential["inputs"]["ssl_ca_cert"]) == ("token", "one\ntwo")
 
 
 def add_token(site, name, **fields):

@@ -87,6 +87,9 @@ def test_organization_admin_can_maintain_what_a_system_administrator_installed(s
     site.configure(secrets=["COOKIE"], credentials=["key"])
     kind = site.add("credential_types", **site.run("plan")["credential_type"])
     log_in(site, ("admin_role", site.awx.one("organizations")), ("read_role", key))
+    with pytest.raises(PluginError, match='may not use the credential "key"'):  # the trial's template needs it
+        site.run("plan")
+    site.configure(has_trial=False)
     assert not any(site.run("plan")["needs"].values())
     site.configure(is_present=False)
     assert site.run("find_obsolete_credentials")["types"] == []
