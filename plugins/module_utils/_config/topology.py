@@ -12,6 +12,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from .._drivers import registry as drivers
+from .._io.text import strip_comment
 from .._model.endpoints import parse_port
 from .._model.errors import OptionError, options_under
 from .._model.findings import Code
@@ -245,6 +246,7 @@ def _parse_option_value(path: str, option: Option, value: Any) -> Any:
     if option.type == DURATION:
         return parse_duration(path, value)
     if option.type == "list" and isinstance(value, list):
+        value = _without_comments(path, value) if path.endswith(".nodes") else value
         # An empty entry may be a node whose template rendered nothing, so it must not be dropped silently.
         for index, entry in enumerate(value):
             if isinstance(entry, str) and not split_list_items([entry], at_blanks=False):
@@ -256,6 +258,25 @@ def _parse_option_value(path: str, option: Option, value: Any) -> Any:
         if one not in option.choices:
             raise OptionError(path, f"{one!r} is not one of {', '.join(option.choices)}")
     return value
+
+
+def _without_comments(path: str, entries: Sequence[Any]) -> list[Any]:
+    """Remove the ``#`` comments from a list of nodes that was given as a text, such as the content of a file.
+
+    :raises OptionError: a comment reaches the end of an entry, so the next entry may be its rest or may be a node.
+    """
+    kept = list(entries)
+    for index, entry in enumerate(entries):
+        if isinstance(entry, str):
+            lines = re.split(r"[\r\n]", entry)
+            if index + 1 < len(entries) and lines[-1].count("#") > strip_comment(lines[-1]).count("#"):
+                raise OptionError(
+                    f"{path}[{index}]",
+                    "has a # comment that may also cover the next entry. Give the nodes as one text, with no comma in "
+                    "its comments",
+                )
+            kept[index] = "\n".join(map(strip_comment, lines))
+    return kept
 
 
 def _check_ranges(path: str, options: Options, values: Mapping[str, Any]) -> None:

@@ -7,7 +7,7 @@ import math
 import re
 from collections.abc import Iterable
 from contextlib import suppress
-from datetime import UTC, datetime
+from datetime import datetime, timedelta, timezone
 from itertools import groupby
 from typing import Any
 lazy from zoneinfo import ZoneInfo
@@ -25,14 +25,15 @@ _SECONDS_PER_GROUP = (604800, 86400, 3600, 60, 1, 0.001, 3600, 60, 1)
 _DURATION_HINT = "use seconds such as 600, or a number with a unit such as 5s, 10m, 1h30m or 2d"
 
 _TIME = re.compile(
-    r"(?P<local>\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(?:(?<=:\d\d:\d\d)\.\d+)? ?"
-    r"(?:Z|UTC|(?P<offset>[+-]\d\d:?\d\d)|(?P<zone>[A-Z]\w*/[\w/+-]+))?",
-    re.ASCII,
+    r"(?P<year>\d{4})[-/.](?P<month>\d\d?)[-/.](?P<day>\d\d?)"
+    r"(?:(?:T|,? )(?P<hour>\d\d?):(?P<minute>\d\d)(?::(?P<second>\d\d)(?:[.,]\d+)?)?(?: ?(?P<half>[AP])M)?)? ?"
+    r"(?:Z|UTC|GMT|(?P<sign>[+-])(?P<hours>\d\d|\d(?!\d))(?::?(?P<minutes>[0-5]\d))?|(?P<zone>[A-Z]\w*/[\w/+-]+))?",
+    re.ASCII | re.IGNORECASE,
 )
 _TIME_HINT = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone such as +01:00 or Europe/Berlin"
 
-# A comma in brackets belongs to a pattern, as in app@10.0.0.[1,2].
-_LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
+# A comma in brackets belongs to a pattern, as in app@10.0.0.[1,2]. Without ++, a match takes 120 bytes per letter.
+_LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])++"
 
 
 def parse_duration(option: str, value: Any, least: float = 0.0, most: float = math.inf) -> float:
@@ -73,10 +74,22 @@ def parse_time(option: str, value: str) -> float:
     """
     if match := _TIME.fullmatch(" ".join(value.split())):
         with suppress(ValueError, LookupError, OSError):
-            offset, name = match.group("offset", "zone")
-            zone = ZoneInfo(name) if name else datetime.strptime(offset, "%z").tzinfo if offset else UTC
-            return datetime.fromisoformat(match["local"]).replace(tzinfo=zone).timestamp()
+            return _build_time(match).timestamp()
     raise OptionError(option, f"{value!r} is not a time: {_TIME_HINT}")
+
+
+def _build_time(match: re.Match[str]) -> datetime:
+    year, month, day, hour, minute, second, hours, minutes = (
+        int(one or 0) for one in match.group("year", "month", "day", "hour", "minute", "second", "hours", "minutes")
+    )
+    # In 2027-01-24-18:00, the end is a time of day rather than an offset.
+    if (match["half"] and not 1 <= hour <= 12) or (match["sign"] and not match["hour"]):
+        raise ValueError
+    if match["half"]:
+        hour = hour % 12 + 12 * (match["half"].upper() == "P")
+    offset = timedelta(hours=hours, minutes=minutes) * (-1 if match["sign"] == "-" else 1)
+    zone = ZoneInfo(match["zone"]) if match["zone"] else timezone(offset)
+    return datetime(year, month, day, hour, minute, second, tzinfo=zone)
 
 
 def split_list_items(values: Iterable[Any], at_blanks: bool = True) -> list[Any]:

@@ -91,3 +91,8 @@ def mask_credentials(text: str, secrets: Iterable[str]) -> str:
 def decode_file(content: bytes) -> str:
     """Decode UTF-8 or UTF-16, with or without a byte order mark. Lines end in LF, and invalid bytes become U+FFFD."""
     return re.sub(r"\r\n?", "\n", content.decode(json.detect_encoding(content), "replace"))
+
+
+def strip_comment(line: str) -> str:
+    """Return a line of a node list without its ``#`` comment, its outer blanks, and the byte order mark of its file."""
+    return re.split(r"(?<!\S)#", line.removeprefix("\ufeff"), maxsplit=1)[0].strip()

@@ -10,6 +10,7 @@ from typing import Any, NoReturn
 
 from .._io.process import MAX_OUTPUT_BYTES
 from .._io.programs import find_program, sanitize_program_message
+from .._io.text import decode_file, strip_comment
 from .._model.errors import DiscoveryError, OptionError
 from .._model.limits import check_node_count
 from .._model.nodes import Discovery
@@ -33,10 +34,11 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     message = sanitize_program_message(done.stderr.decode(errors="replace"))
     if done.failure:
         raise DiscoveryError(f"{label} {done.failure}" + (f": {message}" if message else ""))
+    output = decode_file(done.stdout)
     entries = (
-        _parse_json_list(label, done.stdout)
+        _parse_json_list(label, output)
         if config["format"] == JSON
-        else _parse_lines(label, done.stdout, config["format"] == JSON_LINES)
+        else _parse_lines(label, output, config["format"] == JSON_LINES)
     )
     # A script that ignores the failure of one of its steps exits with 0, and only that step's message shows it.
     doubt = (
@@ -47,7 +49,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     return found.derive(is_generated=True)
 
 
-def _parse_json_list(label: str, output: bytes) -> list[tuple[str, Any]]:
+def _parse_json_list(label: str, output: str) -> list[tuple[str, Any]]:
     """Parse the command's output as a JSON list, and return each entry with its label for messages."""
     if not output.strip():
         raise DiscoveryError(f"{label} printed nothing. It must print a JSON list, which is [] if there are no nodes")
@@ -59,12 +61,11 @@ def _parse_json_list(label: str, output: bytes) -> list[tuple[str, Any]]:
     return [(f"entry {number} of the output", entry) for number, entry in enumerate(entries, 1)]
 
 
-def _parse_lines(label: str, output: bytes, is_json: bool) -> list[tuple[str, Any]]:
-    """Parse each line that is not blank as one entry, and return each entry with its label for messages."""
-    try:
-        lines = [line.strip() for line in output.decode("utf-8-sig").split("\n")]
-    except UnicodeDecodeError:
-        raise DiscoveryError(f"{label} printed text that is not UTF-8") from None
+def _parse_lines(label: str, output: str, is_json: bool) -> list[tuple[str, Any]]:
+    """Parse each line, except blank lines and comments, and return each entry with its label for messages."""
+    lines = output.split("\n")
+    # Within a JSON value, a # may be part of a string.
+    lines = [line.strip() if is_json and strip_comment(line) else strip_comment(line) for line in lines]
     if not any(lines):
         raise DiscoveryError(
             f"{label} printed nothing, which may mean that it failed. To report that there are no nodes, print [] and "
@@ -80,14 +81,12 @@ def _parse_lines(label: str, output: bytes, is_json: bool) -> list[tuple[str, An
     ]
 
 
-def _parse_json(label: str, text: str | bytes, advice: str = "") -> Any:
+def _parse_json(label: str, text: str, advice: str = "") -> Any:
     """Parse one JSON value. Errors never quote the text, because it may contain a secret."""
     try:
         return json.loads(text, object_pairs_hook=_reject_duplicate_json_keys, parse_constant=_reject_json_constant)
     except json.JSONDecodeError as error:
         raise DiscoveryError(f"{label} printed invalid or incomplete JSON: {error}{advice}") from None
-    except UnicodeDecodeError:
-        raise DiscoveryError(f"{label} printed text that is not UTF-8") from None
     except (ValueError, RecursionError) as error:
         raise DiscoveryError(f"{label} printed invalid JSON: {error}") from None
 

@@ -80,8 +80,8 @@ class InventoryProblems:
     @cached_property
     def _parsed_file(self) -> yaml.Node | None:
         try:
-            with Path(self._path).open(encoding="utf-8") as file:
-                return yaml.compose(file, yaml.SafeLoader)
+            # PyYAML's parser in Python takes minutes and gigabytes for a huge value.
+            return yaml.compose(Path(self._path).read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
         except OSError, ValueError, yaml.YAMLError:  # for example an encrypted file
             return None
 

@@ -9,6 +9,8 @@ from typing import Any
 
 import yaml
 
+from ...module_utils._io.text import decode_file
+
 PLUGIN = "selfheal.cluster.nodes"
 
 
@@ -20,7 +22,7 @@ def is_cluster_file(path: str) -> bool:
     if stem.endswith(".cluster"):
         return True
     try:
-        text = Path(path).read_text(encoding="utf-8", errors="replace").rstrip()
+        text = decode_file(Path(path).read_bytes()).rstrip()
     except OSError:
         return False
     if text.startswith("$ANSIBLE_VAULT"):

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.messages import mentions
 from tests.harness.sources.inventory import GROUP
 from tests.system.strategies.test_inventory_strategy import HOSTS, SECRET, discovered, encrypted, private_ansible
 
@@ -28,13 +27,18 @@ def test_host_that_is_indented_wrongly_is_reported_with_its_line_even_if_ansible
     assert [Path(reason.partition(":")[0]).name for reason in found.reasons] == [f"{name}, line 6" for name in files]
 
 
-@pytest.mark.parametrize(("first_line", "status"), [(f"[{GROUP}]", "failed"), ("# hosts", "partial")])
-def test_byte_order_mark_in_an_ini_file_is_named_as_the_cause(first_line: str, status: str) -> None:
-    found = discovered({"hosts.ini": f"\ufeff{first_line}\n127.0.0.2 password={SECRET}\n"})
-    assert found.status == status
-    assert mentions(found.reasons[0], "hosts.ini starts with a byte order mark", "UTF-8 without a BOM")
+def test_hosts_files_with_a_byte_order_mark_are_read_with_the_variables_beside_them() -> None:
+    Path("site/group_vars").mkdir(parents=True)
+    Path("site/group_vars/all.yml").write_text("ansible_host: 127.0.0.3\n")
+    Path("site/hosts").write_bytes(f"[{GROUP}]\r\ntwo\r\n".encode("utf-16"))
+    Path("hosts.ini").write_bytes(f"[{GROUP}]\none\n".encode("utf-8-sig"))
+    Path("host_vars").mkdir()
+    Path("host_vars/one.yml").write_text("ansible_host: 127.0.0.2\n")
+    found = discovered({}, "hosts.ini", "site", hosts=GROUP)
+    assert (found.status, found.names) == ("complete", {"127.0.0.2", "127.0.0.3"})
 
 
-def test_byte_order_mark_that_hides_no_host_is_accepted() -> None:
-    found = discovered({"hosts.ini": f"\ufeff# hosts\n[{GROUP}]\n127.0.0.2\n"}, hosts=GROUP)
-    assert (found.status, found.names) == ("complete", {"127.0.0.2"})
+def test_mistake_in_a_file_with_a_byte_order_mark_is_reported_with_the_users_path() -> None:
+    found = discovered({"hosts.yml": f"\ufeff{HOSTS}  two:\n"})
+    assert found.status == "partial"
+    assert found.reasons[0].startswith(f"{Path.cwd()}/hosts.yml, line 6")

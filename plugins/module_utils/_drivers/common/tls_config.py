@@ -7,6 +7,7 @@ import ssl
 from collections.abc import Mapping
 from typing import Any, NoReturn
 
+from ..._io.text import decode_file
 from ..._io.tls import TlsSettings
 from ..._model.errors import OptionError
 from ..._model.options import Option, Spec
@@ -106,7 +107,8 @@ def _read_file(options: Mapping[str, Any], key: str) -> str:
         raise _tls_option_error(key, f"cannot read {path!r}: {getattr(error, 'strerror', None) or error}") from None
     if len(content) > _MAX_BYTES:
         raise _tls_option_error(key, f"{path!r} is too large: the limit is {_MAX_BYTES} bytes")
-    return content.decode("ascii", "ignore")  # there may be comments in any language between the certificates
+    # There may be comments in any language between the certificates.
+    return decode_file(content).encode("ascii", "ignore").decode()
 
 
 def _reject_passphrase() -> NoReturn:

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 from ..._io.process import FinishedCommand
 from ..._model.errors import DiscoveryError
 from ..common.programs import resolve_config_path, run_program
+from .decoded import decoded_sources
 from .messages import ENCRYPTED, MAX_SCANNED_BYTES, PROGRAM, YAML_SUFFIXES, Messages, read_source
 from .settings import IGNORED_BY_DEFAULT, PINNED, read_user_settings
 from .slips import find_slips
@@ -50,15 +51,26 @@ def list_hosts(config: Mapping[str, Any], with_cached_facts: bool = False) -> Ho
         refreshes the inventory caches that sources configure for themselves.
     :raises DiscoveryError: a source is missing or cannot be parsed, the pattern matches nothing, or the time ran out.
     """
-    sources = list(_source_paths(config))
+    # Copies and the log may quote a source, so they stay in memory if possible.
+    place = _MEMORY if os.access(_MEMORY, os.W_OK) else None
+    with decoded_sources(list(_source_paths(config)), place) as (sources, with_own_paths):
+        try:
+            listing = _list_hosts(config, sources, place, with_cached_facts)
+        except DiscoveryError as error:
+            raise DiscoveryError(with_own_paths(str(error))) from None
+        return listing._replace(doubts=list(map(with_own_paths, listing.doubts)))
+
+
+def _list_hosts(
+    config: Mapping[str, Any], sources: Sequence[str], place: str | None, with_cached_facts: bool
+) -> HostListing:
     # Without --output, ansible-core masks every value from an encrypted file, including addresses.
     arguments = ["--list", "--output=/dev/stdout", "-vvvvv", f"--limit={config['hosts']}"]
     arguments += [f"--inventory={path}" for path in sources]
     # --flush-cache also deletes the cached facts of every host, so the user's fact cache must be out of its reach.
     arguments += [] if with_cached_facts else ["--flush-cache"]
     caches = {"ANSIBLE_INVENTORY_CACHE_PLUGIN" if with_cached_facts else "ANSIBLE_CACHE_PLUGIN": "memory"}
-    # Libraries warn in the log, and often nowhere else. It may quote a source, so it stays in memory if possible.
-    place = _MEMORY if os.access(_MEMORY, os.W_OK) else None
+    # Libraries warn in the log, and often nowhere else.
     with tempfile.NamedTemporaryFile(dir=place) as log_file, tempfile.NamedTemporaryFile(dir=place) as password:
         # Without any Vault password, Ansible would not log that it fails to decrypt a value.
         os.write(password.fileno(), os.urandom(16).hex().encode())
@@ -78,7 +90,7 @@ def list_hosts(config: Mapping[str, Any], with_cached_facts: bool = False) -> Ho
     document, end, _later_log = rest.partition("\n}")
     hosts = _parse_hosts(brace + document + end)
     parsed = {path: plugin.rpartition(".")[2] for path, plugin in _PARSED.findall(log)}
-    slips = [slip for path, plugin in parsed.items() for slip in _describe_slips(config, path, plugin, hosts)]
+    slips = [slip for path, plugin in parsed.items() for slip in _describe_slips(config, path, plugin)]
     doubts = [*slips, *messages.describe_warnings(logged, bool(slips))]
     if done.is_stderr_cut:
         doubts.append(f"{PROGRAM} printed too many warnings to check. Run it by hand, and fix them")
@@ -128,9 +140,7 @@ def _decrypt(config: Mapping[str, Any], path: str) -> bytes:
         return b""
 
 
-def _describe_slips(
-    config: Mapping[str, Any], path: str, plugin: str | None, selected: Collection[str] = ()
-) -> list[str]:
+def _describe_slips(config: Mapping[str, Any], path: str, plugin: str | None) -> list[str]:
     """Return a reason for each mistake in a static hosts file. ``plugin`` is None if Ansible could not parse it."""
     if plugin not in ("ini", "yaml", None):
         return []
@@ -144,7 +154,7 @@ def _describe_slips(
         content = content.rpartition(b"\n")[0]
     if content.startswith(ENCRYPTED) and plugin != "ini":
         content = _decrypt(config, path)
-    return [finding.reason for finding in find_slips(path, content, plugin, selected)]
+    return [finding.reason for finding in find_slips(path, content, plugin)]
 
 
 def _find_program(program: str) -> str:

@@ -1,15 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the mistakes in a hosts file that Ansible misreads, often silently: a byte order mark, or wrong indentation.
+"""Finds the mistakes in a hosts file that Ansible misreads, often silently: wrong indentation in YAML.
 
 A finding gives a line number and never quotes the file, because any word in it may be a secret.
 """
 
-import codecs
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from ..._model.findings import Code, Finding
@@ -17,7 +16,6 @@ from .messages import YAML_SUFFIXES
 
 _SECTIONS = ("hosts", "vars", "children")
 _MAX_FINDINGS = 5
-_BOM_ALONE = re.compile(codecs.BOM_UTF8 + rb"[ \t]*[#;\r\n]")
 _NUMBER = re.compile(r"[0-9]+")
 _DOTTED_HOST = re.compile(r"[0-9]+(?:\.[0-9]+){3}|[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+){2,}")
 
@@ -66,18 +64,12 @@ class _Entry(NamedTuple):
         return any(entry.name == "ansible_host" for entry in _entries(self.value))
 
 
-def find_slips(path: str, content: bytes, plugin: str | None, selected: Iterable[str] = ()) -> list[Finding]:
+def find_slips(path: str, content: bytes, plugin: str | None) -> list[Finding]:
     """Return the mistakes in a static hosts file.
 
     :param content: the file's content, decrypted.
     :param plugin: the inventory plugin that parsed the file, or None if none could.
-    :param selected: the names of the hosts that the topology selects.
     """
-    save = "Save the file as UTF-8 without a BOM"
-    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return [
-            Finding("Ansible cannot read UTF-16", Code.DISCOVERY_FAILED, save, (f"{path} starts with a UTF-16 BOM",))
-        ]
     root = _compose(content) if plugin in ("yaml", None) else None
     groups = _entries(root)
     # An INI file can happen to be a YAML mapping, but its values are then not mappings.
@@ -87,11 +79,6 @@ def find_slips(path: str, content: bytes, plugin: str | None, selected: Iterable
             Finding(slip.cause, Code.DISCOVERY_PARTIAL, slip.remedy, (f"{path}, line {line}",))
             for line, slip in sorted(set(_check_groups(groups)))[:_MAX_FINDINGS]
         ]
-    # Before a comment or a blank line, a BOM only adds a host without a group.
-    is_harmless = plugin and _BOM_ALONE.match(content) and not any(name.startswith("\ufeff") for name in selected)
-    if content.startswith(codecs.BOM_UTF8) and not (is_yaml or is_harmless):
-        evidence = f"{path} starts with a byte order mark (BOM)"
-        return [Finding("Ansible reads it as part of line 1", Code.DISCOVERY_PARTIAL, save, (evidence,))]
     return []
 
 

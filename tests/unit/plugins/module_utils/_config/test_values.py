@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Durations, points in time and lists, as people write them."""
 
+import tracemalloc
+
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
@@ -91,6 +93,8 @@ def test_durations_reach_the_topology_as_seconds():
     [
         *("2027-01-15 08:00", "2027-01-15T08:00:00", "2027-01-15T08:00Z", "2027-01-15T09:00:00.000+01:00"),
         *("2027-01-15 03:00:00 -0500", "2027-01-15 09:00 Europe/Berlin", " 2027-01-15  08:00 UTC\n"),
+        *("2027-01-15 8:00 UTC", "2027-1-15 8:00", "2027/01/15, 8:00 gmt", "2027-01-15t08:00z", "2027-01-15 3:00 -5"),
+        *("2027-01-15 09:00+01", "2027-01-15 8:00 AM", "2027-01-15 1:30pm +5:30", "2027-01-15 12:00 am -08:00"),
     ],
 )
 def test_each_supported_time_format_is_parsed(given):
@@ -103,8 +107,9 @@ def test_date_alone_is_midnight_utc():
 
 @pytest.mark.parametrize(
     "given",
-    ["01/02/2027", "01-02-27", "tomorrow", "2027-02-30", "2027-01-15 06:00 pm", "2027-01-15 18", "2027-01-15 08:00.5"]
-    + ["2027-01-15 08:00 IST", "2027-01-15 08:00 No/Where", "2027-01-15 08:00 UTC+1", "2027-01-15 08:00+25:00"],
+    ["01/02/2027", "01-02-27", "tomorrow", "2027-02-30", "2027-01-15 18:00 am", "2027-01-15 18", "2027-01-15 08:00.5"]
+    + ["2027-01-15 08:00 IST", "2027-01-15 08:00 No/Where", "2027-01-15 08:00 UTC+1", "2027-01-15 08:00+25:00"]
+    + ["2027-01-15-08:00", "2027-01-15 08:00 +130"],
 )
 def test_error_for_an_invalid_or_ambiguous_time_gives_a_valid_example(given):
     with pytest.raises(OptionError, match="is not a time.* 2027-01-24 18:00"):
@@ -178,3 +183,29 @@ def test_unusual_but_valid_node_name_is_accepted(name):
 def test_protect_pattern_that_can_match_nothing_is_an_error(pattern):
     with pytest.raises(OptionError, match=r"policy.protect: .* cannot match any member.*app@10.0.0.\*"):
         topology(policy={"protect": [pattern]})
+
+
+def _static_nodes(text):
+    return parse_topology({"strategy": "static", "config": {"nodes": text.split(",")}}).source.config["nodes"]
+
+
+@pytest.mark.parametrize("text", ["\ufeffa@h\r\nb@h", "# chat; c@h\na@h # first\n#d@h\nb@h # last", "a@h, b@h # c@h"])
+def test_static_nodes_may_be_the_text_of_a_file(text):
+    assert _static_nodes(text) == ["a@h", "b@h"]
+
+
+@pytest.mark.parametrize(("text", "cause"), [("a@h # old, b@h\nc@h", "comma in its comments"), ("# a@h", "is empty")])
+def test_comment_that_may_hide_a_static_node_is_refused(text, cause):
+    with pytest.raises(OptionError, match=cause):
+        _static_nodes(text)
+
+
+def test_huge_name_is_refused_with_little_memory():
+    name = "a@" + "x" * 1_000_000
+    tracemalloc.start()
+    try:
+        with pytest.raises(OptionError, match="1000002 characters"):
+            _static_nodes(name)
+        assert tracemalloc.get_traced_memory()[1] < 20 * len(name)
+    finally:
+        tracemalloc.stop()

@@ -46,23 +46,9 @@ def test_misplaced_key_is_reported_with_its_line_and_without_its_text(text: str,
         ("a: &a\n  children:\n    b: *a\nc:\n  <<: *a\n", "yaml"),
         ("plugin: ansible.builtin.constructed\ngroups: {a: b}\n", None),
         (f"{HOSTS}      bmc: {{ansible_host: 10.0.1.1}}\n    web2:\n      bmc: {{ansible_host: 10.0.1.2}}\n", "yaml"),
-        ("\ufeff# hosts\n[chat]\nweb1\n", "ini"),
-        ("\ufeff\r\n[chat]\r\nweb1\r\n", "ini"),
         ("web1: x\n", None),
         ("[chat]\n  web1\n", "ini"),
     ],
 )
 def test_other_files_have_no_finding(text: str, plugin: str | None) -> None:
     assert find_slips("hosts", text.encode(), plugin) == []
-
-
-@pytest.mark.parametrize("plugin", ["ini", None])
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_byte_order_mark_is_reported(encoding: str, plugin: str | None) -> None:
-    (finding,) = find_slips("hosts", "[chat]\nweb1\n".encode(encoding), plugin)
-    assert "BOM" in finding.evidence[0]
-
-
-def test_byte_order_mark_before_a_comment_is_reported_if_it_has_become_a_selected_host() -> None:
-    (finding,) = find_slips("hosts", "\ufeff# hosts\nweb1\n".encode(), "ini", ["\ufeff", "web1"])
-    assert "BOM" in finding.evidence[0]
