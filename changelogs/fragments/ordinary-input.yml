@@ -11,3 +11,6 @@ bugfixes:
     command and static strategies - accept ``#`` comments in a list with one node per line. ``command`` also reads UTF-16.
   - >-
     static strategy - no longer needs gigabytes of memory to refuse a huge name.
+  - >-
+    ``node``, ``converge_remove``, ``rolling_skip`` and ``will_return`` accept a member's address, and any name that the inventory has
+    for its host. A name that matches members on several machines is an error.

@@ -10,10 +10,12 @@ from typing import Any
 
 from ansible.utils.display import Display
 
+from ..module_utils._config.values import split_list_items
+from ..module_utils._model.aliases import nested_strings
 from ..module_utils._state.safeguards.maintenance import process_identity
 from ..modules.maintenance import COMMAND
 from ..plugin_utils._actions.module_action import ModuleAction
-from ..plugin_utils._inventory.machines import describe_machines, discovered_node_name
+from ..plugin_utils._inventory.machines import describe_machines, discovered_node_name, find_named_machines
 from ..plugin_utils._inventory.source_options import TopologyError
 from ..plugin_utils._rolling.changes import describe_progress, note_call, note_own_change
 from ..plugin_utils._runner.interruption import is_interrupted
@@ -86,11 +88,21 @@ class ActionModule(ModuleAction):
         if topology and topology.host and isinstance(progress, Mapping):
             inventories = [*map(str, variables.get("ansible_inventory_sources", ()))]
             progress = {**progress, "cluster_file": topology.resolve("topology_file"), "inventories": inventories}
+        will_return = split_list_items(nested_strings(given.get("will_return")))
+        machines = describe_machines([*hosts, *known.intersection([node, *will_return])], variables, self._templar)
+        # The playbook ``rolling`` gives its own machines.
+        if "machines" not in given and (aliases := [one for one in {node, *will_return} - known if "@" not in one]):
+            machines |= find_named_machines(aliases, describe_machines(known, variables, self._templar))
         return {
             "holder": process_identity((ansible and ansible.pid) or os.getpid()),
-            "machines": describe_machines([*hosts, *[node] * is_host], variables, self._templar),
+            "machines": machines,
             "batch": batch and [member_or_host(host) for host in batch],
             **given,
             "progress": progress,
+            **(
+                {"will_return": [member_or_host(one) if one in known else one for one in will_return]}
+                if will_return
+                else {}
+            ),
             **({"node": member_or_host(node)} if is_host else {}),
         }

@@ -138,7 +138,7 @@ class Beginning:
         return held + self._apply_force_option(list(self._decide(poll, members).obstacles))
 
     def _decide(self, poll: ClusterPoll, members: Selection) -> StopDecision:
-        return poll.rules.may_stop(*members.names, will_return=self._session.request.will_return)
+        return poll.rules.may_stop(*members.names, will_return=members.will_return)
 
     def _apply_force_option(self, obstacles: list[Refusal]) -> list[Refusal]:
         """Return the obstacles that still block stopping the member, after applying the option ``force``.

@@ -17,13 +17,14 @@ from .._drivers.registry import create_driver
 from .._io.signals import cancel_on_signal
 from .._io.threads import to_thread
 from .._model.findings import Code, Finding, findings_with_code
+from .._model.given_names import KnownNames
 from .._model.machines import identify_members
 from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
 from .._model.options import Topology
 from .._model.readiness import ServerProcess
 from .._model.results import ModuleResult
-from .._reconcile.machines import find_machines
+from .._reconcile.machines import find_machines, list_labels
 from .._reconcile.runs import run_in_new_event_loop
 from .._results.events import Emit
 from .._results.findings import finding_to_result, format_warnings, group_findings
@@ -164,7 +165,8 @@ class MaintenanceRun:
     async def _select_members(self, poll: ClusterPoll) -> Selection:
         identities = identify_members(poll.rules.members, poll.discovery.nodes, poll.observation)
         placement, table = await find_machines(identities, self._request.machines), poll.observation.member_table
-        members = select_members(self._request, poll, placement)
+        known = KnownNames(identities, self._request.machines, placement.hosts, list_labels(poll.observation))
+        members = select_members(self._request, poll, placement, known)
         unresolved = placement.unresolved.intersection(table.running_member_names if table else ())
         unplaced = {name for name in unresolved if not identities[name].has_address}
         unresolved -= unplaced

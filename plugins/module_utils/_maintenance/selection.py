@@ -4,9 +4,11 @@
 """Determines which members one call of the module ``maintenance`` is about. No I/O."""
 
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import chain
 from typing import NamedTuple
 
 from .._model.errors import OptionError
+from .._model.given_names import KnownNames, check_one_machine
 from .._model.machines import members_on_same_machine
 from .._model.names import abbreviate_names, natural_sorted
 from .._reconcile.machines import Placement
@@ -28,6 +30,7 @@ class Selection(NamedTuple):
     ``included``: the neighbours whose maintenance the call begins or ends too.
     ``targets``: the required members that the user's tasks are for.
     ``rebooted``: the members of each shared machine that the tasks may reboot, in this step or in a later one.
+    ``will_return``: the members that the option of that name specifies.
     """
 
     required: tuple[str, ...] = ()
@@ -38,6 +41,7 @@ class Selection(NamedTuple):
     included: tuple[str, ...] = ()
     targets: tuple[str, ...] = ()
     rebooted: tuple[tuple[str, ...], ...] = ()
+    will_return: tuple[str, ...] = ()
 
     @property
     def names(self) -> list[str]:
@@ -72,30 +76,36 @@ class Selection(NamedTuple):
         return [records[name] for name in self.names if name in records]
 
 
-def select_members(request: MaintenanceRequest, poll: ClusterPoll, placement: Placement) -> Selection:
+def select_members(
+    request: MaintenanceRequest, poll: ClusterPoll, placement: Placement, known: KnownNames
+) -> Selection:
     """Return the members that a request is about.
 
     :raises OptionError: ``node`` does not specify one member, or with ``unit: machine`` at least one.
     """
-    query, records, rules, matches = request.node, poll.records, poll.rules, placement.hosts
+    query, records, rules = request.node, poll.records, poll.rules
     named = _recorded_members(query, records)
     if not named:
-        named = _matching_members(query, poll, matches)
-        _check_selection(request, named, poll, matches)
+        named = _matching_members(query, poll, known)
+        _check_selection(request, named, poll, placement)
     calls = {records[name].called for name in named if name in records}
     together = [name for name in natural_sorted(records) if records[name].called in calls]
     neighbours = _list_machine(named, poll, placement)
     required = tuple(dict.fromkeys((*named, *together, *(neighbours if request.is_machine else ()))))
-    own, *others = [set(_matching_members(host, poll, matches)) for host in request.batch or ()] or [set()]
+    own, *others = [set(_matching_members(host, poll, known)) for host in request.batch or ()] or [set()]
     batch = rules.members.intersection(set().union(*others)) if own.intersection(required) else frozenset()
     optional = tuple(name for name in neighbours if name not in required)
     identities = {name: records.get(name) or poll.describe_member(name) for name in (*required, *optional)}
     # The neighbours' records have the same ``called`` as the record of the member that was meant.
-    meant = [name for name in _matching_members(query, poll, matches) if name in named] or named
+    meant = [name for name in _matching_members(query, poll, known) if name in named] or named
     targets = required if request.is_machine else tuple(meant)
     later = (_list_machine([name], poll, placement) for name in request.later if name in placement.machines)
     rebooted = tuple(one for one in dict.fromkeys((neighbours, *later)) if one[1:]) if request.reboot_task else ()
-    return Selection(required, optional, batch, identities, {name: name for name in identities}, (), targets, rebooted)
+    will_return = [_matching_members(given, poll, known) for given in request.will_return]
+    for given, found in zip(request.will_return, will_return, strict=True):
+        check_one_machine("will_return", given, found, placement.machines)
+    names, returning = {name: name for name in identities}, (*request.will_return, *chain(*will_return))
+    return Selection(required, optional, batch, identities, names, (), targets, rebooted, returning)
 
 
 def _list_machine(members: Sequence[str], poll: ClusterPoll, placement: Placement) -> tuple[str, ...]:
@@ -116,16 +126,16 @@ def _recorded_members(query: str, records: Mapping[str, MaintenanceRecord]) -> l
     return []
 
 
-def _matching_members(query: str, poll: ClusterPoll, matches: Mapping[str, Sequence[str]]) -> list[str]:
+def _matching_members(query: str, poll: ClusterPoll, known: KnownNames) -> list[str]:
     if query in poll.rules.members:
         return [query]
-    on_host = natural_sorted(name for name, hosts in matches.items() if query in hosts)
-    named = matching_nodes(query, poll.discovery, poll.observation)
+    on_host = natural_sorted(name for name, hosts in known.hosts.items() if query in hosts)
+    named = matching_nodes(query, poll.discovery, poll.observation, known)
     return list(named if not on_host or (len(named) == 1 and named[0] in on_host) else on_host)
 
 
 def _check_selection(
-    request: MaintenanceRequest, found: Sequence[str], poll: ClusterPoll, matches: Mapping[str, Sequence[str]]
+    request: MaintenanceRequest, found: Sequence[str], poll: ClusterPoll, placement: Placement
 ) -> None:
     query, members = request.node, poll.rules.members
     if not found:
@@ -136,13 +146,14 @@ def _check_selection(
             + (advice if query in request.machines else ""),
         )
     for name in found:
-        hosts = matches.get(name, ())
+        hosts = placement.hosts.get(name, ())
         if query in hosts and len(hosts) > 1 and matching_nodes(query, poll.discovery, poll.observation) != (name,):
             raise OptionError(
                 "node",
                 f"{query!r} is ambiguous, because the member {name} matches the hosts {abbreviate_names(hosts)}. Use "
                 "the member's name, or run the play on only one of these hosts",
             )
+    check_one_machine("node", query, found, placement.machines)
     if len(found) > 1 and not request.is_machine:
         raise OptionError(
             "node",

@@ -3,11 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the machines of a cluster's members, and looks up the host names that this needs."""
 
-from collections.abc import Mapping, Sequence
+import json
+import os
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from .._io.net import resolve_hosts
-from .._model.machines import Identity, group_by_machine, match_machines
+from .._model.given_names import HOSTS_VARIABLE, KnownNames
+from .._model.machines import Identity, group_by_machine, identify_members, match_machines
+from .._model.nodes import Discovery
+from .._model.observation import Observation
 
 _LOOKUP_TIMEOUT = 5.0
 
@@ -45,3 +50,22 @@ async def find_machines(
     matches = match_machines(members, identities, resolved, by_first_label)
     unresolved = (name for name, one in members.items() if not (one.machine or any(map(resolved.get, one.hosts))))
     return Placement(matches, group_by_machine(members, resolved, matches), frozenset(unresolved))
+
+
+async def read_known_names(
+    nodes: Iterable[str], discovery: Discovery, observation: Observation, by_first_label: bool = True
+) -> KnownNames:
+    """Return the names of these nodes, including those of the hosts in ``HOSTS_VARIABLE``."""
+    described = json.loads(os.environ.get(HOSTS_VARIABLE) or "{}")
+    machines = {host: names for host, names in described.items() if isinstance(names, list)}
+    identities = identify_members(nodes, discovery.nodes, observation)
+    hosts = (await find_machines(identities, machines, by_first_label)).hosts if machines else {}
+    for host, node in described.items():
+        if host not in machines and node in identities:
+            identities[node] = identities[node]._replace(names=(*identities[node].names, host))
+    return KnownNames(identities, machines, hosts, list_labels(observation))
+
+
+def list_labels(observation: Observation) -> dict[str, str | None]:
+    details = observation.member_table.details if observation.member_table else {}
+    return {name: one.display_name for name, one in details.items()}

@@ -3,11 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Follows the members that the option ``remove`` names through a run."""
 
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from dataclasses import replace
 
 from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding
+from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import Policy
@@ -16,6 +17,7 @@ from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._state.rules.nodes import find_pods
 from .._state.topology_state import TopologyState
+from .machines import read_known_names
 
 
 class NamedMembers:
@@ -24,7 +26,7 @@ class NamedMembers:
         self._state = state
         self._names_by_id: dict[str, str] | None = None
 
-    def resolve_names(
+    async def resolve_names(
         self, policy: Policy, discovery: Discovery, observation: Observation, record: RunRecord
     ) -> Policy:
         """Replace the names in the policy by IDs, once, so that a replacement is not taken for the member.
@@ -43,7 +45,9 @@ class NamedMembers:
         }
         if absent := [given for given, members in found.items() if not members]:
             ever_seen = discovery.names | self._state.run_log.read_known_names()
-            unknown = record.extras.unknown_names = [given for given in absent if given not in ever_seen]
+            new = [given for given in absent if given not in ever_seen]
+            found |= (by_host := await _find_by_other_names(new, ever_seen, discovery, observation))
+            unknown = record.extras.unknown_names = [given for given in new if given not in by_host]
             others = set(prune_candidates(discovery, observation, policy)).difference(*found.values())
             may_be_misspelt = unknown if others or observation.member_table else ()
             found = {given: members for given, members in found.items() if members or given in may_be_misspelt}
@@ -70,3 +74,35 @@ class NamedMembers:
                 kept = [f"nothing was removed, because {record.lock_holder} is changing this cluster. Run again"]
             if kept:
                 raise RoundAborted(f"remove: {'; '.join(kept)}")
+
+
+async def _find_by_other_names(
+    names: Sequence[str], ever_seen: Set[str], discovery: Discovery, observation: Observation
+) -> dict[str, list[str]]:
+    """Return the members that each known address or inventory host stands for: none if its node has left.
+
+    :raises RoundAborted: a name may mean several nodes.
+    """
+    if not names:
+        return {}
+    known = await read_known_names({*discovery.names, *observation.members}, discovery, observation, False)
+    found = {}
+    for given in names:
+        nodes = known.find(given)
+        if nodes[1:]:
+            keys = abbreviate_names(map(observation.member_key, nodes))
+            raise RoundAborted(f"remove: {given!r} matches {keys}. Name one of them. Nothing was changed")
+        # A listed node that is no member may be the replacement of the member that was meant.
+        if not nodes or nodes[0] not in observation.members:
+            continue
+        # Hosts may share an address for SSH.
+        if (hosts := known.hosts.get(nodes[0], ()))[1:] and given not in known.nodes[nodes[0]].names:
+            raise RoundAborted(
+                f"remove: {given!r} is ambiguous, because {nodes[0]} matches the hosts {abbreviate_names(hosts)}. Use "
+                "the member's name. Nothing was changed"
+            )
+        found[given] = list(nodes)
+    if rest := [given for given in names if not known.find(given)]:
+        former = await read_known_names([one for one in ever_seen if "@" in one], discovery, observation, False)
+        found |= {given: [] for given in rest if former.find(given)}
+    return found

@@ -184,7 +184,7 @@ class Round:
             discovery, await self._inputs.observe(discovery)
         )
         named = self._context.named_members
-        self._inputs.policy = named.resolve_names(self._inputs.policy, discovery, observation, self._record)
+        self._inputs.policy = await named.resolve_names(self._inputs.policy, discovery, observation, self._record)
         draft = self._inputs.build_plan(discovery, (), observation)
         if not has_cluster_settled(draft.plan) or (self._driver.needs_second_read and draft.plan.prunes):
             draft = await self._wait_until_settled(draft)

@@ -25,6 +25,7 @@ from .._results.record import PreviousRunEndState, RunRecord
 from .._results.source import source_to_result
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
+from .machines import read_known_names
 from .reconciler import Reconciler
 from .source_reader import SourceReader
 
@@ -51,7 +52,9 @@ def inspect_cluster(
             if node and plan and record.discovery:
                 phases = reconciler.driver.phases
                 strategy = " + ".join(dict.fromkeys(one.strategy for one in topology.source.parts))
-                snapshot = RunSnapshot(strategy, phases, record.discovery, record.observation, plan)
+                seen = record.observation
+                known = await read_known_names({*record.discovery.names, *seen.members}, record.discovery, seen)
+                snapshot = RunSnapshot(strategy, phases, record.discovery, seen, plan, known)
                 explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
     def build_result() -> ModuleResult:
@@ -63,7 +66,7 @@ def inspect_cluster(
 
 async def _resolve_node_addresses(node: str, snapshot: RunSnapshot) -> Mapping[str, str]:
     """Return the addresses of the node, if the source gives a host name for it."""
-    names = matching_nodes(node, snapshot.discovery, snapshot.observation)
+    names = matching_nodes(node, snapshot.discovery, snapshot.observation, snapshot.known)
     if len(names) != 1:
         return {}
     name = names[0]

@@ -86,7 +86,9 @@ class WaitReporter:
     def _find_named(self, record: RunRecord) -> set[str]:
         """Return each name that the nodes in the option ``remove`` have had."""
         known, named = self._state.table.source_names_by_member_id, set(self._named)
+        # Such a run removes only the named members, also if a name was that of a host.
+        given_names = [*self._named, *record.changes.pruned_in] if self._named else []
         for observation in (record.observation, *record.changes.pruned_in.values()):
-            for member in (one for given in self._named for one in find_members(given, observation, known)):
+            for member in (one for given in given_names for one in find_members(given, observation, known)):
                 named.update((*observation.member_aliases(member), observation.name_in_source(member, known)))
         return named

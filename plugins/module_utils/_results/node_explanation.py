@@ -14,6 +14,7 @@ from .._drivers.base import ConnectionPhase
 from .._io.awx_job import current_awx_job
 from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
+from .._model.given_names import KnownNames
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
 from .._model.names import abbreviate_names, has_port, natural_sorted
 from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
@@ -50,13 +51,16 @@ class RunSnapshot(NamedTuple):
     discovery: Discovery
     observation: Observation
     plan: Plan
+    known: KnownNames | None = None
 
 
-def matching_nodes(query: str, discovery: Discovery, observation: Observation) -> tuple[str, ...]:
+def matching_nodes(
+    query: str, discovery: Discovery, observation: Observation, known: KnownNames | None = None
+) -> tuple[str, ...]:
     """Return the names of the nodes that match a user's query.
 
     These are tried in order until one matches: the node's name; its host or an address; its basename or an attribute
-    such as the pod name; the name under which the node answers.
+    such as the pod name; the name under which the node answers; the rules of ``known``.
     """
     key = normalize_host(query)
     names = natural_sorted({*discovery.names, *observation.members, *observation.unreachable})
@@ -73,7 +77,7 @@ def matching_nodes(query: str, discovery: Discovery, observation: Observation) -
         matches = tuple(name for name in names if key in map(normalize_host, filter(None, matcher(name))))
         if matches:
             return matches
-    return ()
+    return known.find(query) if known else ()
 
 
 def unknown_node_message(query: str, names: Iterable[str]) -> str:
@@ -88,7 +92,7 @@ def explain_node(query: str, snapshot: RunSnapshot, resolved: Mapping[str, str])
     :param query: the node's name, host, address, basename or an attribute such as the pod name.
     :param resolved: the addresses of each node for which the source gives a host name.
     """
-    names = matching_nodes(query, snapshot.discovery, snapshot.observation)
+    names = matching_nodes(query, snapshot.discovery, snapshot.observation, snapshot.known)
     if len(names) == 1:
         lines = list(_explanation_lines(names[0], snapshot, resolved.get(names[0])))
     elif names:
@@ -237,7 +241,7 @@ def _display_address(name: str, node: Node | None) -> str:
 
 def _node_addresses(node: Node | None) -> Iterator[str]:
     if node:
-        yield node.address or ""
+        yield from (node.address or "", _display_address(node.name, node))
         yield from (str(address) for address in node.attributes.get(ADDRESSES) or ())
 
 

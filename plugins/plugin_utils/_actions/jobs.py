@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns a topology and a task's options into a job, and runs jobs in one process. A single task is a fleet of one."""
 
+import json
 import os
 from collections.abc import Callable, Mapping
 from contextlib import nullcontext
@@ -10,8 +11,12 @@ from typing import Any, NamedTuple
 
 from ansible.utils.display import Display
 
+from ...module_utils._config.values import split_list_items
+from ...module_utils._model.aliases import nested_strings
+from ...module_utils._model.given_names import HOSTS_VARIABLE
 from ...module_utils._module import Command, CommandRequest
 from .._inventory.controller_paths import with_controller_paths
+from .._inventory.machines import describe_named_hosts
 from .._runner.event_tail import follow_event_files, with_absolute_events_file
 from .._runner.runner import run_topologies
 from .._topology.arguments import build_arguments, short_secret_warnings
@@ -20,6 +25,8 @@ from .._topology.definition import TopologyDefinition
 from .._topology.environment import environment_for_controller, keeping_state_directory, refuse_other_cluster
 from .._topology.place import Place
 lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
+
+_EXPORTED: set[str] = set()
 
 
 class Job(NamedTuple):
@@ -61,7 +68,18 @@ def prepare_job(
         arguments = with_absolute_events_file(with_controller_paths(arguments, directory), of_events)
     for warning in short_secret_warnings(spec, arguments):
         Display().warning(warning)
+    if "machines" not in spec:
+        _export_named_hosts(caller, arguments)
     return Job(caller, topology, arguments, place, environment)
+
+
+def _export_named_hosts(caller: Caller, arguments: Mapping[str, Any]) -> None:
+    """Describe the inventory hosts that the options ``node`` and ``remove`` may name, for the module."""
+    given = (one for option in ("node", "remove") for one in nested_strings(arguments.get(option)))
+    names = {name for name in split_list_items(given, at_blanks=False) if "@" not in name}
+    if names - _EXPORTED:  # the topologies of a fleet share the process, and usually the names
+        _EXPORTED.update(names)
+        os.environ[HOSTS_VARIABLE] = json.dumps(describe_named_hosts(_EXPORTED, caller.variables, caller.templar))
 
 
 def run_in_process(

@@ -8,6 +8,7 @@ directly. This saves about a second of packing and starting the module. Otherwis
 """
 
 import fcntl
+import os
 import tempfile
 from collections.abc import Generator, Mapping
 from contextlib import contextmanager, nullcontext
@@ -25,6 +26,7 @@ from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._io.awx_job import export_awx_launch, require_lasting_state
 from ...module_utils._model.errors import add_topology_prefix
+from ...module_utils._model.given_names import HOSTS_VARIABLE
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
@@ -228,7 +230,9 @@ class ModuleAction(ActionBase):
             self._connection.become = None
         environment = list(self._task.environment or ()) if job.environment is None else [job.environment]
         # Ansible takes the warnings of a module before they could be filtered here.
-        self._task.environment = [*environment, *([{REPORTED_VARIABLE: "1"}] if self._is_reported(job.caller) else ())]
+        environment += [{REPORTED_VARIABLE: "1"}] if self._is_reported(job.caller) else []
+        environment += [{HOSTS_VARIABLE: os.environ[HOSTS_VARIABLE]}] if HOSTS_VARIABLE in os.environ else []
+        self._task.environment = environment
         variables = cast(Result, job.caller.variables)
         with self._reporter.running_module() if self._reporter else nullcontext(), stop_module_on_interrupt():
             result: Result = self._execute_module(

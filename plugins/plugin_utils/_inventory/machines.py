@@ -3,13 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the names and addresses that an inventory has for its machines."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.template import Templar
 
+from ...module_utils._model.addresses import normalize_host, shorten_host
 from .cluster_file import TOPOLOGIES, group_name
 
 ADDRESS_VARIABLES = (
@@ -55,6 +56,31 @@ def describe_machines(hosts: Iterable[str], variables: Mapping[str, Any], templa
         if not (host in topologies or discovered_node_name(own)):
             machines[str(host)] = describe_machine(host, {**own, "hostvars": variables["hostvars"]}, templar)
     return machines
+
+
+def find_named_machines(names: Iterable[str], machines: Mapping[str, list[str]]) -> dict[str, list[str]]:
+    """Return the entries of ``describe_machines`` that have one of these names, with or without a domain."""
+    keys = set(map(normalize_host, names))
+    return {
+        host: own
+        for host, own in machines.items()
+        if any(not keys.isdisjoint((one, shorten_host(one))) for one in map(normalize_host, (host, *own)))
+    }
+
+
+def describe_named_hosts(names: Collection[str], variables: Mapping[str, Any], templar: Templar) -> dict[str, Any]:
+    """Return the value for ``HOSTS_VARIABLE``: the hosts with these names, and the others at their addresses."""
+    machines = describe_machines(variables["groups"]["all"], variables, templar)
+    named = find_named_machines(names, machines)
+    addresses, others = {own[0] for own in named.values()}, {one for own in named.values() for one in own}
+    found: dict[str, Any] = {
+        host: own for host, own in machines.items() if own[0] in others or not addresses.isdisjoint(own)
+    }
+    for host in set(names).intersection(variables["groups"]["all"]):
+        own = variables["hostvars"].raw_get(host)
+        if node := own.get(NAMED_VARIABLE, {}).get("node") or discovered_node_name(own):
+            found[host] = str(node)
+    return found
 
 
 def describe_machine(host: str, variables: Mapping[str, Any], templar: Templar) -> list[str]:

@@ -7,13 +7,14 @@ import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from ...module_utils._model.addresses import normalize_host
 from ...module_utils._model.errors import OptionError
+from ...module_utils._model.given_names import KnownNames, check_one_machine
 from ...module_utils._model.machines import Identity, machine_in_source, members_on_same_machine
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Reason
 from ...module_utils._reconcile.machines import find_machines
+from .._inventory.cluster_file import host_name
 from .._topology.user_hosts import choose_fallback_host
 
 type Result = Mapping[str, Any]
@@ -53,6 +54,12 @@ class RollingPlanner:
         }
         placement = asyncio.run(find_machines(self._identities, machines))
         self._matches, self._machines = placement.hosts, placement.machines
+        self._labels = {one["name"]: one["display_name"] for one in (info["table"] or {}).get("members", ())}
+        with_hosts = {
+            name: one._replace(names=(*one.names, self._named.get(name) or host_name(topology, name)))
+            for name, one in self._identities.items()
+        }
+        self._known = KnownNames(with_hosts, machines, placement.hosts, self._labels)
 
     def plan(
         self, skip: Sequence[str], by_machine: bool, leader_first: bool = False, will_return: Sequence[str] = ()
@@ -61,7 +68,7 @@ class RollingPlanner:
 
         Each step is the value of ``rolling_node``. ``resumed`` lists the members that are already in maintenance.
 
-        :raises OptionError: a given name is unknown, or a member matches several hosts.
+        :raises OptionError: a given name is unknown or ambiguous, or a member matches several hosts.
         """
         skipped = {name for query in skip for name in self._find_members("rolling_skip", query)}
         if by_machine:
@@ -105,11 +112,8 @@ class RollingPlanner:
         known = {*self._members, *self._nodes}
         if query in known:
             return [query]
-        found = [
-            name
-            for name, member in self._members.items()
-            if normalize_host(query) in map(normalize_host, (*member["names"], *self._matches.get(name, ())))
-        ]
+        found = list(self._known.find(query))
+        check_one_machine(option, query, found, self._machines)
         if not found:
             raise OptionError(option, f"{query} is not a member. The members are {abbreviate_names(known)}")
         return found
@@ -133,9 +137,9 @@ class RollingPlanner:
         )
 
     def _build_step(self, names: Sequence[str]) -> dict[str, Any]:
-        own = {one["name"]: one["display_name"] for one in (self._info["table"] or {}).get("members", ())}
         members = [
-            {**self._nodes[name], "host": self._find_host(name), "member": own.get(name, name)} for name in names
+            {**self._nodes[name], "host": self._find_host(name), "member": self._labels.get(name, name)}
+            for name in names
         ]
         host = next((self._matches[name][0] for name in names if self._matches[name]), members[0]["host"])
         return {**members[0], "host": host, "members": members}

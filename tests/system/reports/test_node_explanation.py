@@ -116,3 +116,18 @@ def test_explanation_of_an_unknown_node_says_that_nothing_lists_it(ansible: Ansi
     file = write(tmp_path, topologies, discover=False)
     run = ansible.playbook(STATUS, "-i", str(file), "-e", "node=app@nowhere").ok()
     assert "neither the source nor any member lists 'app@nowhere'" in run.stdout.splitlines()
+
+
+def test_node_is_found_by_its_inventory_host(ansible: Ansible, tmp_path: Path, scenario: Scenario) -> None:
+    node = scenario.nodes[0]
+    driver_config = {"cookie": COOKIE, "port": node.port}
+    topology = {"strategy": "static", "config": {"nodes": [node.name]}, "driver_config": driver_config}
+    (tmp_path / "hosts.ini").write_text(f"web1.example.net ansible_host={node.name.partition('@')[2]}\n")
+    sources = ("-i", "hosts.ini", "-i", str(write(tmp_path, {"chat": topology})))
+    run = ansible.playbook(STATUS, *sources, "-e", "node=web1.example.net").ok()
+    assert f"chat: {node.name} is in the cluster" in run.stdout.splitlines()
+    # With async, the module runs in a process of its own.
+    task = {"selfheal.cluster.membership_info": {"topology": "chat", "node": "web1"}, "async": 60, "poll": 1}
+    tasks = [{**task, "register": "info", "failed_when": f"info.story.nodes != ['{node.name}']"}]
+    (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
+    ansible.playbook("play.yml", *sources).ok()

@@ -55,6 +55,14 @@ def test_leader_that_must_restart_first_waits_only_for_members_that_are_away() -
     assert order(plan(down="d", in_maintenance="e", leader_first=True)) == [*"edabc"]
 
 
+def test_members_are_named_by_any_name_of_their_hosts() -> None:
+    machines = {"db.one.test": [ADDRESSES["c"], "ip-c.internal"], "db.two.test": [ADDRESSES["d"]]}
+    planned = plan(skip=["ip-c", "kv.e"], will_return=["db.two.test"], machines=machines)
+    assert (order(planned), planned["will_return"]) == ([*"bda"], ["d"])
+    with pytest.raises(OptionError, match="rolling_skip: 'db' matches c, d"):
+        plan(skip=["db"], machines=machines)
+
+
 def test_member_that_cannot_return_is_refused_before_anything_restarts() -> None:
     planned = plan(stuck="d", will_return=["d:6379"])
     assert (order(planned), planned["will_return"]) == ([*"dbcea"], ["d"])

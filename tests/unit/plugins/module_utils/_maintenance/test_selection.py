@@ -29,10 +29,24 @@ def test_listed_node_that_is_not_a_member_is_refused(scene):
         ("A", {"A": ["a"], "alias": ["a"]}, [A]),
         ("web", {"web": ["b.example"]}, [B]),
         ("web", {"web": ["b"]}, [B]),
+        ("web", {"web.example": ["b"]}, [B]),
+        ("web.internal", {"web": ["b", "web.internal"]}, [B]),
     ],
 )
 def test_node_is_the_name_of_a_member_or_else_of_a_host(scene, node, machines, expected):
     assert members(scene.begin(node, machines=machines, check_mode=True)) == expected
+
+
+@pytest.mark.parametrize(
+    ("machines", "problem"),
+    [
+        ({"web.one": ["a"], "web.two": ["b"]}, "Use one of these"),
+        ({"web": ["z"], "web.two": ["b"]}, "matches no member"),
+    ],
+)
+def test_short_name_that_may_mean_another_machine_stops_no_member(scene, machines, problem):
+    with pytest.raises(OptionError, match=problem):
+        scene.begin("web", machines=machines, is_machine=True)
 
 
 def test_inventory_host_is_preferred_to_the_basename_of_a_member_elsewhere(scene):

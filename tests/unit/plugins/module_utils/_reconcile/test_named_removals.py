@@ -3,8 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options ``remove`` and ``policy_override``."""
 
+import json
+
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.given_names import HOSTS_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 
 from tests.harness.simulation.cluster import Cluster
@@ -90,3 +93,46 @@ def test_member_is_found_by_the_name_of_its_deleted_pod(tmp_path, given, success
     with pytest.raises(RoundAborted, match="not a member"):
         runs(remove=["other/chat-2"]).converge(listing(staying | successor))
     assert pruned(runs(remove=[given]).converge(listing(staying | successor))) == [name(3)]
+
+
+def _address(number):
+    return name(number).partition("@")[2]
+
+
+@pytest.fixture
+def inventory(monkeypatch):
+    hosts = {
+        "web5.example.net": [_address(5), "ip-5.internal"],
+        "web4.a.example": [_address(4)],
+        "web4.b.example": [_address(3)],
+        "blue": [_address(1)],
+        "green": [_address(1)],
+        "new": [_address(6)],
+        "chat.node5": name(5),
+    }
+    monkeypatch.setenv(HOSTS_VARIABLE, json.dumps(hosts))
+
+
+@pytest.mark.parametrize("given", ["web5.example.net", "WEB5", "ip-5.internal", "chat.node5", _address(5)])
+def test_member_is_removed_by_any_name_of_its_host(tmp_path, inventory, given):
+    assert set(pruned(RunsWithoutGuests(tmp_path, Cluster(FIVE), remove=[given]).converge(TWO))) == {name(5)}
+
+
+def test_second_removal_by_host_changes_nothing(tmp_path, inventory):
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), remove=["web5.example.net"])
+    assert [runs.converge(TWO)["changed"] for _run in range(2)] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("given", "problem"),
+    [
+        ("web4", f"matches {name(3)}, {name(4)}"),
+        ("blue", "matches the hosts blue, green"),
+        ("new", "is not a member"),
+        ("web5.example.org", "is not a member"),
+        (name(5).partition("@")[0], "is not a member"),
+    ],
+)
+def test_name_that_may_mean_another_member_removes_none(tmp_path, inventory, given, problem):
+    with pytest.raises(RoundAborted, match=f"{problem}.*Nothing was changed"):
+        RunsWithoutGuests(tmp_path, Cluster(FIVE), remove=[given]).converge(names(2, 6))
