@@ -14,3 +14,6 @@ bugfixes:
   - >-
     ``node``, ``converge_remove``, ``rolling_skip`` and ``will_return`` accept a member's address, and any name that the inventory has
     for its host. A name that matches members on several machines is an error.
+  - >-
+    status playbook - the history no longer says that healing is paused after the pause has ended, and shows separate incidents on
+    separate lines. The ``reason`` of a member's event is in the past tense.

@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The action plugin that runs the module ``membership_info`` inside the controller process when possible."""
 
-
 from ..modules.membership_info import COMMAND
 from ..plugin_utils._actions.module_action import ModuleAction
 

@@ -165,7 +165,7 @@ history:
       by: null
       event: member_left
       node: chat@10.0.0.4
-      reason: the node has restarted
+      reason: the node restarted
       observer: null
       operation: null
 source:

@@ -29,6 +29,7 @@ from .._state.topology_state import TopologyState
 _FAILURES = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
 """The verdicts that describe one controller, and for which the hook gets ``run_failed``."""
 _UNKNOWN: tuple[str, Event | None] = ("", None)
+type _Planned = Mapping[str, tuple[str, str]]
 
 
 class Announcer:
@@ -107,12 +108,12 @@ class Announcer:
         records = self._state.maintenance.unexpired_records(seen.observation.member_table, seen.discovery.nodes)
         return {name for key, one in records.items() if not is_abandoned(one) for name in (key, one.name)}
 
-    def _explain_planned_stops(self, seen: Sighting) -> dict[str, str]:
-        """Return the nodes that someone has stopped on purpose, each with the words that follow its name."""
+    def _explain_planned_stops(self, seen: Sighting) -> _Planned:
+        """Return the nodes that someone has stopped on purpose, each with a verb and its state."""
         return {
-            **dict.fromkeys(find_terminating(seen), "is terminating"),
-            **dict.fromkeys(self._state.store.state.maintained, "was in maintenance"),
-            **dict.fromkeys(self._find_in_maintenance(seen), "is in maintenance"),
+            **dict.fromkeys(find_terminating(seen), ("is", "terminating")),
+            **dict.fromkeys(self._state.store.state.maintained, ("was", "in maintenance")),
+            **dict.fromkeys(self._find_in_maintenance(seen), ("is", "in maintenance")),
         }
 
     def _examine(self, record: RunRecord, crashes: set[str]) -> Checkup:
@@ -159,7 +160,7 @@ class Announcer:
         are_stopped = bool(stored.list_owners) and roster.keys().isdisjoint(stored.known_nodes.processes)
         return is_empty and self._policy.allow_empty and (are_stopped or not roster)
 
-    def _describe_change(self, change: RosterChange, record: RunRecord, planned: Mapping[str, str]) -> Event:
+    def _describe_change(self, change: RosterChange, record: RunRecord, planned: _Planned) -> Event:
         member = change.after or change.before or KnownMember()
         removed = {seen.member_key(name) for name, seen in record.changes.pruned_in.items()}
         is_removed = change.event == LEFT and not removed.isdisjoint((member.id, change.node))
@@ -171,9 +172,9 @@ class Announcer:
         if is_removed:
             reason = "the member was removed"
         elif change.is_loss and change.node in planned:
-            reason = f"the node {planned[change.node]}"
-        elif change.is_loss and (pause := self._state.pause.pause_message()):
-            reason += f". Healing is paused: {pause}"
+            reason = f"the node was {planned[change.node][1]}"
+        elif change.is_loss and self._state.pause.pause_message():
+            reason += ". Healing was paused at the time"
         return self._log.build_event(change.event, change.node, reason, is_own, identity=identity)
 
     def _find_new_steps(self, record: RunRecord, events: list[RunEvent], is_final: bool) -> Iterator[Event]:
@@ -229,14 +230,14 @@ def _find_cut_off(roster: Roster, record: RunRecord) -> frozenset[str]:
     return frozenset(name for island in (record.events.first_islands or ())[1:] for name in island if name in roster)
 
 
-def _find_main_cause(checkup: Checkup, planned: Mapping[str, str]) -> str:
+def _find_main_cause(checkup: Checkup, planned: _Planned) -> str:
     """Return the most urgent symptom, or else a planned stop or a delayed removal."""
     symptoms = sorted(
         (one.limit, one.describe()) for subject, one in checkup.symptoms.items() if subject not in planned
     )
     causes = [
         *(text for limit, text in symptoms if limit < CHANGE_LIMIT),
-        *(f"{name} {words}" for name, words in sorted(planned.items(), key=lambda pair: pair[::-1])),
+        *(" ".join((name, *words)) for name, words in sorted(planned.items(), key=lambda pair: pair[::-1])),
         *(text for _limit, text in symptoms),
         *(f"the change for {name} has to wait" for name in sorted(checkup.excused)),
     ]

@@ -7,7 +7,7 @@ A hook may take a member out of a load balancer, so whatever the observation lea
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Set
+from collections.abc import Collection, Iterator, Mapping, Set
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -19,6 +19,15 @@ from .._model.nodes import COMPLETE, READY, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Plan
 from .._model.roster import FAILED, JOINED, LEFT, RECOVERED, KnownMember, Roster, RosterChange, member_address
+
+_PAST_SUMMARIES: Mapping[object, str] = {
+    Code.UNREACHABLE: "the node could not be reached",
+    Code.NAME_NOT_RESOLVED: "the host name did not resolve",
+    Code.NO_ROUTE: "there was no route to the host",
+    Code.PORT_CLOSED: "nothing listened on the port",
+    Code.NOT_RUNNING: "the server was not running",
+}
+"""The reasons of events are in the past tense, because the history and the hook show them later."""
 
 
 class Sighting(NamedTuple):
@@ -158,16 +167,16 @@ def compare_rosters(before: Roster, after: Roster, seen: Sighting) -> Iterator[R
     for name in sorted(kept.difference(failed)):
         if after[name] != before[name]:
             event = RECOVERED if before[name].has_failed and not after[name].has_failed else ""
-            yield RosterChange(event, name, "the member is running again", before[name], after[name])
+            yield RosterChange(event, name, "the member was running again", before[name], after[name])
     gone, new = ({name: one[name] for name in sorted(one.keys() - kept)} for one in (before, after))
     for event, name in _order_joins_and_departures(gone, new):
         if event == JOINED:
-            yield RosterChange(JOINED, name, "the node is now a member", None, new[name]._replace(has_failed=False))
+            yield RosterChange(JOINED, name, "the node became a member", None, new[name]._replace(has_failed=False))
         else:
             yield RosterChange(LEFT, name, _describe_departure(name, gone[name], after, seen), gone[name], None)
     for name in failed:
         old = before[name] if name in kept else after[name]._replace(has_failed=False)
-        yield RosterChange(FAILED, name, _describe_silence(name, seen) or "the member is down", old, after[name])
+        yield RosterChange(FAILED, name, _describe_silence(name, seen) or "the member was down", old, after[name])
 
 
 def _order_joins_and_departures(gone: Roster, new: Roster) -> list[tuple[str, str]]:
@@ -191,17 +200,19 @@ def _describe_departure(name: str, member: KnownMember, after: Roster, seen: Sig
     if seen.observation.member_table:
         renamed = next((other for other, one in after.items() if one.id and one.id == member.id), None)
         if renamed == name:
-            return f"the member has moved to {member_address(name, after[name])}"
-        return f"the member is now listed as {renamed}" if renamed else "the cluster no longer lists this member"
+            return f"the member moved to {member_address(name, after[name])}"
+        return f"the member was renamed to {renamed}" if renamed else "the cluster no longer listed this member"
     if not member.may_be(KnownMember(seen.observation.incarnations.get(name, ""))):
-        return "the node has restarted"
+        return "the node restarted"
     if name not in seen.discovery.names:
-        return "the node is no longer linked to the cluster, and the source does not list it"
-    return _describe_silence(name, seen) or "the node is no longer linked to the cluster, although the source lists it"
+        return "the node had lost its links, and the source did not list it"
+    return _describe_silence(name, seen) or "the node had lost its links, although the source listed it"
 
 
 def _describe_silence(name: str, seen: Sighting) -> str:
     why = seen.observation.unreachable.get(name)
     if not why or why.code == Code.NOT_QUERIED:
         return ""
-    return why.code.summary if why.code in NO_ANSWER_CODES else replace(why, remedy="").reason
+    if why.code in NO_ANSWER_CODES:
+        return _PAST_SUMMARIES.get(why.code, why.code.summary)
+    return replace(why, remedy="").reason

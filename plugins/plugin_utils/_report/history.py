@@ -10,7 +10,8 @@ from datetime import datetime, timedelta
 from ...module_utils._io.text import make_printable, truncate
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.results import PastEvent
-from ...module_utils._model.roster import FAILED, LEFT, MEMBER_EVENTS
+from ...module_utils._model.roster import FAILED, JOINED, LEFT, MEMBER_EVENTS, RECOVERED, RUN_RECOVERED
+from ...module_utils._model.trouble import ENDED
 from ...module_utils._results.operations import event_display_name
 from .lines import TableLine
 from .markup import format_time
@@ -20,6 +21,10 @@ from .words import describe_origin
 _SHOWN_LINES = 8
 _MAX_REASON_LENGTH = 200
 _ROUTINE = (*MEMBER_EVENTS, "joined")
+_SELF_EXPLANATORY = (JOINED, RECOVERED, RUN_RECOVERED)
+_IN_PAST_TENSE = (LEFT, FAILED, ENDED, "verdict_changed")
+"""The other events have the message of their time, whose facts and advice may no longer apply."""
+_SMALLEST_DEPLOY = 3
 _LONGEST_GAP = timedelta(minutes=6)
 """The time between two events of one deploy. It covers a schedule that runs every five minutes."""
 
@@ -49,9 +54,39 @@ def _fold(history: Sequence[PastEvent]) -> Iterator[list[PastEvent]]:
             groups[-1].append(event)
         else:
             groups.append([event])
-    for group in groups:
-        are_unrelated = len(group) == 2 and group[0]["node"] != group[1]["node"]
-        yield from ([one] for one in group) if are_unrelated else [group]
+    for series in (one for group in groups for one in _split_by_incident(group)):
+        are_unrelated = len(series) == 2 and series[0]["node"] != series[1]["node"]
+        yield from ([one] for one in series) if are_unrelated else [series]
+
+
+def _split_by_incident(events: Sequence[PastEvent]) -> list[list[PastEvent]]:
+    """Split events that are close in time. Losses share a line if they are a deploy, or have one cause and outcome."""
+    absences: list[list[PastEvent]] = []
+    current: dict[str | None, list[PastEvent]] = {}
+    for event in events:
+        if event["node"] not in current:
+            absences.append(current.setdefault(event["node"], []))
+        current[event["node"]].append(event)
+        if not _is_loss(event):
+            del current[event["node"]]
+    lost = {one[0]["node"] for one in absences if _is_loss(one[0])}
+    are_replaced = len(current) <= sum(not _is_loss(one[0]) for one in absences)
+    if len(lost) >= _SMALLEST_DEPLOY and are_replaced:
+        return [list(events)]
+    incidents: dict[tuple[str, bool], list[PastEvent]] = {}
+    for one in absences:
+        incidents.setdefault((_reason(one[0]) if _is_loss(one[0]) else "", _is_loss(one[-1])), []).extend(one)
+    return [sorted(one, key=lambda event: event["time"]) for one in incidents.values()]
+
+
+def _is_loss(event: PastEvent) -> bool:
+    return event["event"] in (LEFT, FAILED)
+
+
+def _reason(event: PastEvent) -> str:
+    """Return the stored reason. Release 2.0 added the end of a pause to it, which may no longer be true."""
+    reason, was_paused, _until = event["reason"].partition(". Healing is paused: ")
+    return f"{reason}. Healing was paused at the time" if was_paused else reason
 
 
 def _continues(last: PastEvent, event: PastEvent) -> bool:
@@ -65,18 +100,21 @@ def _continues(last: PastEvent, event: PastEvent) -> bool:
 def _describe_event(event: PastEvent, result: TopologyResult) -> str:
     word = event_display_name(event["event"], event["operation"]).replace("_", " ")
     what = f"{word} {result.display_name(event['node'])}" if event["node"] else word
-    return f"{what} ({describe_origin(event)}): {truncate(event['reason'], _MAX_REASON_LENGTH)}"
+    what, reason = f"{what} ({describe_origin(event)})", truncate(_reason(event), _MAX_REASON_LENGTH)
+    if event["event"] in _SELF_EXPLANATORY:
+        return what
+    return f"{what}: {reason}" if event["event"] in _IN_PAST_TENSE else f'{what}. The report then was: "{reason}"'
 
 
 def _describe_series(events: Sequence[PastEvent], result: TopologyResult) -> str:
-    losses = [one for one in events if one["event"] in (LEFT, FAILED)]
+    losses = list(filter(_is_loss, events))
     lost = {one["node"] for one in losses}
     outcomes: dict[str, list[str]] = {}
     for node, last in {one["node"]: one["event"] for one in events}.items():
         is_back = node in lost and last not in (LEFT, FAILED)
         outcomes.setdefault("left and came back" if is_back else last.removeprefix("member_"), []).append(node or "")
     what = "; ".join(f"{result.abbreviate_display_names(nodes)} {word}" for word, nodes in outcomes.items())
-    causes = truncate("; ".join(dict.fromkeys(one["reason"] for one in losses)), _MAX_REASON_LENGTH)
+    causes = truncate("; ".join(dict.fromkeys(map(_reason, losses))), _MAX_REASON_LENGTH)
     return f"{what} ({len(events)} events until {format_time(events[-1]['time'])}){causes and ': '}{causes}"
 
 

@@ -113,7 +113,7 @@ def test_haproxy_has_the_members_and_reloads_only_on_a_change(hooked):
 
         run("pause", "-e", "for=1h").ok()
         _restart(nodes[2])
-        assert "Healing is paused" in str(run().ok().of("chat", "")["events"])
+        assert "Healing was paused" in str(run().ok().of("chat", "")["events"])
         balancer.wait_for(nodes[:2])
         nodes[2].kill()
         run("test_event").ok()  # it has no list

@@ -140,7 +140,7 @@ def test_delay_of_a_removal_is_no_trouble_but_a_refusal_is(life):
 def test_maintenance_is_no_trouble_until_it_expires(life):
     life.open_state().maintenance.replace_records([], [MaintenanceRecord(life.clock().wall + 600, name=A)])
     assert life.live(15, [A]) == [(13, "began", A)]
-    assert life.events("member_left")[0]["reason"] == "the node is in maintenance"
+    assert life.events("member_left")[0]["reason"] == "the node was in maintenance"
     assert life.events("verdict_")[0]["cause"] == f"{A} is in maintenance"
 
 
@@ -191,7 +191,7 @@ def test_maintenance_between_two_runs_explains_only_the_next_departure(life):
     for down in ([A], [], [A]):
         life.live(1, down)
     reasons = [one["reason"] for one in life.events("member_left")]
-    assert reasons == ["the node was in maintenance", "the node cannot be reached"]
+    assert reasons == ["the node was in maintenance", "the node could not be reached"]
 
 
 def test_pause_is_trouble_only_if_it_keeps_a_node_out(life):
@@ -277,3 +277,32 @@ def test_deploy_hides_no_trouble_in_the_status(life):
         life.live(4, [name])
     hint = list(history_lines([parse_result("chat", life.inspect(NODES))]))[1].text
     assert "trouble_began" in subprocess.check_output(["sh", "-c", hint.partition("run: ")[2]], text=True)
+
+
+def _history(life):
+    return [one.text.partition("chat: ")[2] for one in history_lines([parse_result("chat", life.inspect(NODES))])][1:]
+
+
+def test_history_keeps_two_incidents_apart_and_puts_an_ended_pause_in_the_past(life):
+    life.open_state().pause.set_or_clear_pause(Pause(life.clock().wall + 3600, "network work"))
+    life.live(1, [B])
+    life.live(1, [B, D])
+    life.open_state().pause.set_or_clear_pause(None)
+    life.live(1, [D])
+    first, second = _history(life)
+    cause = "the node could not be reached. Healing was paused at the time"
+    assert first.startswith(f"{B} left and came back (2 events")
+    assert first.endswith(cause)
+    assert second == f"member left {D} (observed): {cause}"
+
+
+def test_history_of_release_2_does_not_claim_a_pause(life):
+    state = life.open_state()
+    reason = "the node has restarted. Healing is paused: no changes are made until 10:05 (ops)"
+    state.run_log.append_events([state.events.build_event("member_left", A, reason, False)])
+    assert _history(life) == [f"member left {A} (observed): the node has restarted. Healing was paused at the time"]
+
+
+def test_history_quotes_the_advice_of_past_trouble(life):
+    life.live(4, [A])
+    assert _history(life)[1].startswith('trouble began (observed). The report then was: "')
