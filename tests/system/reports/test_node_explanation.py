@@ -4,6 +4,7 @@
 """The node explanation (``status -e node=NAME``) on real nodes."""
 
 import json
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -127,7 +128,8 @@ def test_node_is_found_by_its_inventory_host(ansible: Ansible, tmp_path: Path, s
     run = ansible.playbook(STATUS, *sources, "-e", "node=web1.example.net").ok()
     assert f"chat: {node.name} is in the cluster" in run.stdout.splitlines()
     # With async, the module runs in a process of its own.
-    task = {"selfheal.cluster.membership_info": {"topology": "chat", "node": "web1"}, "async": 60, "poll": 1}
+    task = {"selfheal.cluster.membership_info": {**topology, "node": "web1"}, "async": 60, "poll": 1}
+    task["vars"] = {"ansible_python_interpreter": sys.executable, "ansible_async_dir": str(ansible.home / "async")}
     tasks = [{**task, "register": "info", "failed_when": f"info.story.nodes != ['{node.name}']"}]
     (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
     ansible.playbook("play.yml", *sources).ok()

@@ -179,7 +179,8 @@ def test_member_that_cannot_return_stops_only_by_name_and_if_all_other_checks_pa
     with pytest.raises(RoundAborted, match="the quorum is 2"):
         system.maintain("n2", options={"will_return": ["n2"]})
     system.dead = set()
-    assert system.maintain("n2", options={"will_return": ["n2"]})["operations"] == ["record"]
+    by_host = {"will_return": ["db2.test"], "machines": {"db2.test": ["127.0.0.99", "n2"]}}
+    assert system.maintain("n2", options=by_host)["operations"] == ["record"]
 
 
 @pytest.mark.parametrize("is_needed", [False, True])
