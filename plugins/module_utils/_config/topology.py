@@ -268,7 +268,7 @@ def _without_comments(path: str, entries: Sequence[Any]) -> list[Any]:
     kept = list(entries)
     for index, entry in enumerate(entries):
         if isinstance(entry, str):
-            lines = re.split(r"[\r\n]", entry)
+            lines = f"{entry}\n".splitlines()
             if index + 1 < len(entries) and lines[-1].count("#") > strip_comment(lines[-1]).count("#"):
                 raise OptionError(
                     f"{path}[{index}]",

@@ -33,7 +33,7 @@ _TIME = re.compile(
 _TIME_HINT = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone such as +01:00 or Europe/Berlin"
 
 # A comma in brackets belongs to a pattern, as in app@10.0.0.[1,2]. Without ++, a match takes 120 bytes per letter.
-_LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])++"
+_LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^\[,;%s]++|\[)++"
 
 
 def parse_duration(option: str, value: Any, least: float = 0.0, most: float = math.inf) -> float:

@@ -95,4 +95,4 @@ def decode_file(content: bytes) -> str:
 
 def strip_comment(line: str) -> str:
     """Return a line of a node list without its ``#`` comment, its outer blanks, and the byte order mark of its file."""
-    return re.split(r"(?<!\S)#", line.removeprefix("\ufeff"), maxsplit=1)[0].strip()
+    return re.split(r"#(?<!\S#)", line.removeprefix("\ufeff"), maxsplit=1)[0].strip()
