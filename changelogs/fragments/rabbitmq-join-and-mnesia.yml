@@ -4,6 +4,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 bugfixes:
   - >-
+    rabbitmq driver - a join keeps the cluster's name and tags. It replaced them with those in the new node's configuration.
+  - >-
     erlang driver - for dead nodes in a Mnesia schema, prints the one call that removes them, or names the tables of which they may hold
     the only copy. It advised stopping Mnesia on a deleted pod.
   - >-

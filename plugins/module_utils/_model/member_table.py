@@ -47,6 +47,7 @@ class EmbeddedDatabaseReport(NamedTuple):
     ``is_local``: the system shares nothing with other nodes. That is a fault only if other nodes do share it.
     ``sole_copies``: ``(member, table)`` for each table of which a member in ``apart`` may have the only copy. None if
     that is not known.
+    ``without_majority``: likewise for each table that takes no change until more of those members run.
     """
 
     system: EmbeddedDatabase
@@ -57,6 +58,7 @@ class EmbeddedDatabaseReport(NamedTuple):
     members: frozenset[str] | None = None
     is_local: bool = False
     sole_copies: frozenset[tuple[str, str]] | None = None
+    without_majority: frozenset[tuple[str, str]] = frozenset()
 
 
 class MemberEntry(NamedTuple):

@@ -121,9 +121,15 @@ def _advise_on_removal(
         yield surplus, system.to_leave
         return
     down = surplus.difference(observation.views, *(view.peers for view in observation.views.values()))
-    copies = {(name, table) for report in reports for name, table in report.sole_copies or () if name in down}
-    holders, tables = frozenset(name for name, _table in copies), {table for _name, table in copies}
     yield surplus - down, system.to_leave
+    needed, tables = _select_holders(down, (report.without_majority for report in reports))
+    yield (
+        needed,
+        f"no member is linked to it, and it cannot be removed while {tables} lacks its majority. Start enough of these "
+        "nodes with their data. If that is lost, save the running nodes' tables, and load them into a new schema",
+    )
+    down -= needed
+    holders, tables = _select_holders(down, (report.sole_copies or () for report in reports))
     yield (
         down - holders,
         "no member is linked to it, and it holds no table's only copy. If it is gone for good, run on a member: "
@@ -131,10 +137,16 @@ def _advise_on_removal(
     )
     yield (
         holders,
-        f"no member is linked to it, and it may hold the only copy of {abbreviate_names(tables)}. "
+        f"no member is linked to it, and it may hold the only copy of {tables}. "
         "Start it with its data, and the next run prints how to save the tables. Only if its data is lost for good, "
         f"give up that copy on a member: {_format_forget_command(system, holders)}",
     )
+
+
+def _select_holders(names: frozenset[str], copies: Iterable[Iterable[tuple[str, str]]]) -> tuple[frozenset[str], str]:
+    """Return the members among these that have one of the copies, and the names of those tables."""
+    own = {(name, table) for pairs in copies for name, table in pairs if name in names}
+    return frozenset(name for name, _table in own), abbreviate_names({table for _name, table in own})
 
 
 def _format_forget_command(system: EmbeddedDatabase, names: frozenset[str]) -> str:

@@ -324,6 +324,27 @@ def test_advised_removal_from_mnesia_keeps_a_copy_of_the_table_that_it_deletes(t
         assert "{own,order,1}." in (tmp_path / "copy").read_text()
 
 
+@pytest.mark.parametrize(
+    ("options", "advice"),
+    [
+        ("{local_content, true}, {disc_copies, [node()]}", "may hold the only copy of own"),
+        ("{majority, true}, {disc_copies, [node() | nodes()]}", "while own lacks its majority"),
+    ],
+)
+def test_dead_mnesia_node_is_not_called_harmless_if_a_table_needs_it(tmp_path: Path, options: str, advice: str) -> None:
+    with beams(2) as nodes:
+        one, dead = nodes
+        join(nodes)
+        start_mnesia(nodes, tmp_path)
+        for node in nodes:
+            node.eval(f"{{ok, _}} = mnesia:change_config(extra_db_nodes, ['{one.name}'])")
+            assert node.eval("mnesia:change_table_copy_type(schema, node(), disc_copies)") == "{atomic,ok}"
+        assert dead.eval(f"mnesia:create_table(own, [{options}])") == "{atomic,ok}"
+        dead.kill()
+        wait_until(lambda: one.names("mnesia:system_info(running_db_nodes)") == {one.name}, 30, "Mnesia to notice")
+        assert [advice in text for text in heal([one], policy=NO_GUESTS)["reasons"]] == [True]
+
+
 def test_advice_for_dead_mnesia_nodes_makes_the_cluster_whole_and_keeps_the_only_copy(tmp_path: Path) -> None:
     def advice() -> list[str]:
         return heal([one], policy=NO_GUESTS)["reasons"]

@@ -91,6 +91,10 @@ def test_join_does_not_import_old_definitions_over_those_of_the_cluster(rabbits:
         first, _second, new = nodes
         for node in nodes:
             stack.enter_context(node.booted_with(**settings))
+        for change in (CHANGES[0], CHANGES[1]):  # neither of two standalone nodes is known to be the newer one
+            assert new.eval(change) in ("ok", "[ok,ok]")
+            assert set(refusals(heal([first, new], tmp_path / "apart")).values()) == {"split"}
+            new.eval("rabbit_definitions:maybe_load_definitions()")
         assert "file of definitions" not in join(nodes[:2], tmp_path)
 
         for change in (*CHANGES, DELETE_RETIRED):
@@ -119,6 +123,9 @@ def test_queues_that_wait_for_the_size_of_the_cluster_are_imported_once(rabbits:
         for node in nodes:
             stack.enter_context(node.booted_with(**settings))
         assert not first.queues()
+        with client(first.address) as shop:
+            shop.declare("retired")
+            shop.publish("retired", b"1")
         first.eval('rabbit_auth_backend_internal:change_password(<<"guest">>, <<"new-secret">>, <<>>)')
         join([first, second], tmp_path)
         assert (first.queues(), second.accepts_login("guest", "new-secret")) == ({"orders", "retired"}, True)
@@ -151,13 +158,19 @@ def test_join_does_not_import_the_definitions_of_the_management_plugin(tmp_path:
 def test_users_that_each_new_node_gets_need_no_option(rabbits: Rabbits, tmp_path: Path) -> None:
     """RabbitMQ 3.10 ignores ``default_users``."""
     users = '[{<<"probe">>, [{<<"password">>, "probe-secret"}, {<<"tags">>, [monitoring]}]}, {<<"x509">>, []}]'
-    with rabbits(2) as nodes, nodes[1].booted_with(default_users=users):
+    with rabbits(2) as nodes, nodes[1].booted_with(default_users=users, cluster_name='<<"staging">>'):
         first, new = nodes
+        first.eval('rabbit_nodes:set_cluster_name(<<"production">>, <<>>)')
+        first.eval('rabbit_runtime_parameters:set_global(cluster_tags, [{<<"region">>, <<"eu">>}], <<>>)')
+        parameters = "[rabbit_runtime_parameters:value_global(Key) || Key <- [cluster_name, cluster_tags]]"
+        before = first.eval(parameters)
         assert new.accepts_login("probe", "probe-secret") or new.drops_messages_for_stopped_queues()
         with client(first.address) as shop:
             shop.declare("orders")
             shop.publish("orders", b"1")
         for node in nodes:
             assert node.eval(ADD_USER.format("app", "same-secret")) == "ok"
-        assert f"{new.name} now has the cluster's password for app." in join(nodes, tmp_path)
+        warnings = join(nodes, tmp_path)
+        assert f"{new.name} now has the cluster's password for app." in warnings
+        assert ("global parameter cluster_name" in warnings, first.eval(parameters)) == (True, before)
         assert new.accepts_login("app", "same-secret")

@@ -26,6 +26,8 @@ from tests.harness.redis_cluster import (
     keys_in_slots,
     messages,
     offered_override,
+    printed_override,
+    redis_cluster,
 )
 from tests.harness.redis_migration import (
     FIRST_BATCH,
@@ -154,6 +156,19 @@ def test_receiver_without_maxmemory_becomes_the_fullest_only_if_that_risk_is_acc
     assert (refused["changed"], override) == (False, {"accept_loss": [f"maxmemory:{cluster[1].name}"]})
     result = cluster.heal(cluster[1:], {**LIVE, **override})
     assert (result["verdict"], cluster.missing()) == ("whole", []), messages(result)
+
+
+@pytest.mark.parametrize("slots", [600, 1], ids=["spread evenly", "in one slot"])
+def test_drain_without_maxmemory_goes_on_while_its_source_shrinks_but_not_with_an_unforeseen_slot(slots: int) -> None:
+    with redis_cluster(4, 0, 0, 600, configure=lambda node: node.options.update(maxmemory=0)) as cluster:
+        for node, own, count in ((cluster[0], slots, 600), *((one, 1, 250) for one in cluster[1:])):
+            tags = keys_in_slots(node.slots[-own:], min(own, 60))
+            node.pipeline([("SET", f"{{{tags[n % len(tags)]}}}{n}", os.urandom(98_000)) for n in range(count)])
+        result = cluster.heal(cluster[1:], LIVE)
+        if slots == 1:
+            assert max(node.number("used_memory") for node in cluster[1:]) < 40e6
+            result = cluster.heal(cluster[1:], {**LIVE, **printed_override(messages(result))})
+        assert (result["verdict"], len(result["pruned"])) == ("whole", 1), messages(result)
 
 
 @pytest.mark.parametrize("is_open", [False, True], ids=["the source has lost its mark", "the source has an old copy"])

@@ -88,16 +88,18 @@ _SIDE = erlang_if(
     EMPTY,
 )
 _TABLE = erlang_variable("Table")
-_CSTRUCT, _RAM_COPIES, _READS_FROM, _IS_LOCAL = (
+_CSTRUCT, _RAM_COPIES, _READS_FROM, _IS_LOCAL, _NEEDS_MAJORITY = (
     erlang_call("mnesia", "table_info", _TABLE, erlang_atom(item))
-    for item in ("cstruct", "ram_copies", "where_to_read", "local_content")
+    for item in ("cstruct", "ram_copies", "where_to_read", "local_content", "majority")
 )
 _TABLES = list_comprehension(
     _TABLE,
     erlang_operator(
         "--", erlang_call("mnesia", "system_info", erlang_atom("tables")), erlang_list(erlang_atom("schema"))
     ),
-    erlang_tuple(_TABLE, erlang_call("mnesia_lib", "copy_holders", _CSTRUCT), _RAM_COPIES, _READS_FROM, _IS_LOCAL),
+    erlang_tuple(
+        _TABLE, erlang_call("mnesia_lib", "cs_to_nodes", _CSTRUCT), _RAM_COPIES, _READS_FROM, _IS_LOCAL, _NEEDS_MAJORITY
+    ),
 )
 _TABLES_IF_A_NODE_IS_APART = erlang_if(
     erlang_operator("=:=", erlang_operator("--", _OTHER_NODES, _SIDE), EMPTY), EMPTY, _TABLES
@@ -146,6 +148,7 @@ def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
             members=others | side,
             is_local=not others,
             sole_copies=None if answer[3] == _UNKNOWN else frozenset(_find_sole_copies(answer[3], side)),
+            without_majority=frozenset(() if answer[3] == _UNKNOWN else _find_lost_majorities(answer[3], side)),
         )
     if isinstance(answer, tuple) and len(answer) == 2 and answer[0] == _COUCHDB_NODES:
         # The list is empty until the server has loaded it.
@@ -158,9 +161,9 @@ def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
 
 def _find_sole_copies(tables: Any, running: frozenset[str]) -> Iterator[tuple[str, str]]:
     """Yield ``(node, table)`` for each copy of a Mnesia table on a stopped node that no running node replaces."""
-    if not isinstance(tables, list) or not all(isinstance(row, tuple) and len(row) == 5 for row in tables):
+    if not isinstance(tables, list) or not all(isinstance(row, tuple) and len(row) == 6 for row in tables):
         raise UnreachableError("the node's list of Mnesia tables is malformed")
-    for table, copies, ram_copies, reads_from, is_local in tables:
+    for table, copies, ram_copies, reads_from, is_local, _needs_majority in tables:
         holders = parse_node_names(copies, "the nodes of a Mnesia table")
         on_disk = holders - parse_node_names(ram_copies, "the nodes of a Mnesia table")
         # A running node does not load its copy while a stopped node may have a newer one.
@@ -168,3 +171,11 @@ def _find_sole_copies(tables: Any, running: frozenset[str]) -> Iterator[tuple[st
             yield from ((node, str(table)) for node in holders - running)
         elif is_local == "true" or on_disk.isdisjoint(running):
             yield from ((node, str(table)) for node in on_disk - running)
+
+
+def _find_lost_majorities(tables: Any, running: frozenset[str]) -> Iterator[tuple[str, str]]:
+    """Yield ``(node, table)`` for each stopped holder of a table that needs a majority of its holders, and lacks it."""
+    for table, copies, *_others, needs_majority in tables:
+        holders = parse_node_names(copies, "the nodes of a Mnesia table")
+        if needs_majority == "true" and 2 * len(holders & running) <= len(holders):
+            yield from ((node, str(table)) for node in holders - running)

@@ -230,8 +230,12 @@ F@import_deferred_queues = fun () -> Existing = [{VHost, Name} || Queue <- F@all
 [amqqueue:get_name(Queue)]], Size = rabbit_nodes:target_cluster_size_hint(), case Size > 1 andalso
 rabbit_nodes:total_count() =:= Size andalso F@read_files() of false -> ok; [] -> Existing =:= [] andalso F@import_all();
 Documents -> Entries = F@file_entries(Documents), Wanted = [{VHost, Name} || #{<<"vhost">> := VHost, <<"name">> := Name}
-<- Entries(queues)], Deferred = #{<<"queues">> => Entries(queues), <<"bindings">> => Entries(bindings)}, Wanted =/= []
-andalso Wanted -- Existing =:= Wanted andalso rabbit_definitions:import_parsed(Deferred) end end,
+<- Entries(queues)], Deferred = #{<<"queues">> => Entries(queues), <<"bindings">> => Entries(bindings)}, Bound =
+[{VHost, Source, Target} || VHost <- rabbit_vhost:list_names(), {binding, {resource, _, _, Source}, _, {resource, _, _,
+Target}, _} <- rabbit_binding:list(VHost)], Bindings = [{VHost, Source, Target} || #{<<"vhost">> := VHost, <<"source">>
+:= Source, <<"destination">> := Target} <- Entries(bindings)], {Named, Found} = case Bindings of [] -> {Wanted,
+Existing}; _ -> {Bindings, Bound} end, Named =/= [] andalso Named -- Found =:= Named andalso
+rabbit_definitions:import_parsed(Deferred) end end,
 
 F@imported = fun (Definitions) -> Named = maps:from_list([{Key, true} || Key <-
 F@names_in_files(F@file_entries(F@read_files()))]), [Definition || {Kind, Name, _} = Definition <- Definitions,
@@ -884,23 +888,17 @@ F@replica_nodes F@is_quorum_queue F@log_state F@has_empty_log F@is_idle_quorum_q
 F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@local_data
 F@start_without_import F@import_all F@import_deferred_queues F@end_maintenance
 
-F@with_same_limits = fun (Work, Timeout) -> ReadDisk = fun() -> rpc:call(node(), rabbit_disk_monitor,
-get_disk_free_limit, [], Timeout) end, ReadMemory = fun() -> rpc:call(node(), vm_memory_monitor,
-get_vm_memory_high_watermark, [], Timeout) end, {Disk, Memory} = {ReadDisk(), ReadMemory()}, try Work() after
-[rpc:call(node(), rabbit_disk_monitor, set_disk_free_limit, [Disk], Timeout) || is_integer(Disk), ReadDisk() =/= Disk],
-[rpc:call(node(), vm_memory_monitor, set_vm_memory_high_watermark, [Memory], Timeout) || is_number(Memory) orelse
-element(1, Memory) =/= badrpc, ReadMemory() =/= Memory] end end, F@own_members = fun () -> case F@has_db_cluster() of
-true -> rabbit_nodes:list_members(); false -> rabbit_nodes:all() end end, F@delete_raft_servers = fun () ->
-[rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false, <<"selfheal.cluster">>], 10000) || Queue <-
-F@all_queues(), F@is_stream(Queue) orelse amqqueue:is_classic(Queue)], [ra:force_delete_server(quorum_queues, {RaName,
-node()}) || {RaName, _} <- ra_directory:list_registered(quorum_queues)], [ra:force_delete_server(coordination, {RaName,
-node()}) || {rabbit_stream_coordinator = RaName, _} <- ra_directory:list_registered(coordination)] end,
-F@forget_this_node = fun (Seed, Timeout) -> Result = case F@has_db_cluster() of true -> rpc:call(Seed,
-rabbit_db_cluster, forget_member, [node(), false], Timeout); false -> rpc:call(Seed, rabbit_mnesia, forget_cluster_node,
-[node(), false], Timeout) end, case Result of {error, {not_a_cluster_node, _}} -> ok; _ -> Result end end,
-F@join_cluster = fun (Seed) -> case F@has_db_cluster() of true -> rabbit_db_cluster:join(Seed, disc); false ->
-rabbit_mnesia:join_cluster(Seed, disc) end end, F@start_again = fun () -> case
-rabbit_definitions:has_configured_definitions_to_load() of true -> ok = F@start_without_import(node(), infinity),
+F@own_members = fun () -> case F@has_db_cluster() of true -> rabbit_nodes:list_members(); false -> rabbit_nodes:all()
+end end, F@delete_raft_servers = fun () -> [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false,
+<<"selfheal.cluster">>], 10000) || Queue <- F@all_queues(), F@is_stream(Queue) orelse amqqueue:is_classic(Queue)],
+[ra:force_delete_server(quorum_queues, {RaName, node()}) || {RaName, _} <- ra_directory:list_registered(quorum_queues)],
+[ra:force_delete_server(coordination, {RaName, node()}) || {rabbit_stream_coordinator = RaName, _} <-
+ra_directory:list_registered(coordination)] end, F@forget_this_node = fun (Seed, Timeout) -> Result = case
+F@has_db_cluster() of true -> rpc:call(Seed, rabbit_db_cluster, forget_member, [node(), false], Timeout); false ->
+rpc:call(Seed, rabbit_mnesia, forget_cluster_node, [node(), false], Timeout) end, case Result of {error,
+{not_a_cluster_node, _}} -> ok; _ -> Result end end, F@join_cluster = fun (Seed) -> case F@has_db_cluster() of true ->
+rabbit_db_cluster:join(Seed, disc); false -> rabbit_mnesia:join_cluster(Seed, disc) end end, F@start_again = fun () ->
+case rabbit_definitions:has_configured_definitions_to_load() of true -> ok = F@start_without_import(node(), infinity),
 F@wait_until(fun() -> F@own_members() =/= [] end), case F@own_members() of [_] -> F@import_all(); _ ->
 F@import_deferred_queues() end; false -> rabbit:start() end end, F@while_stopped = fun (Work) -> rabbit:stop(), try
 Work() after F@start_again() end end, F@if_ok = fun (ok, Next) -> Next(); (Error, _) -> Error end, F@forget_and_join =
@@ -915,11 +913,21 @@ Timeout), try Disconnected = F@disconnect_clients(node(), Maintenance, Timeout),
 Compared, case {Disconnected, F@own_members(), F@local_data(), Changed} of {ok, [_], [], []} -> F@delete_raft_servers(),
 F@forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() -> F@join_if_empty(Seed, false, Compared, Timeout) end);
 {ok, [_], _, _} -> not_empty; {ok, [_, _ | _], _, _} -> not_alone; {ok, _, _, _} -> no_members; {Error, _, _, _} ->
-Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end, F@main = fun (#{seed :=
-Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
-F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true -> F@with_same_limits(fun() ->
-F@join_if_empty(Seed, IsListed, Compared, Timeout) end, Timeout); false -> store_not_ready end end) end,
-F@main(Script@inputs)
+Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end,
+F@with_same_name_and_tags = fun (Seed, Work, Timeout) -> Call = fun(Function, Arguments) -> rpc:call(Seed,
+rabbit_runtime_parameters, Function, Arguments, Timeout) end, Before = [{Key, Call(value_global, [Key])} || Key <-
+[cluster_name, cluster_tags]], try Work() after [case Value of {badrpc, _} -> ok; not_found -> Call(clear_global, [Key,
+<<"selfheal.cluster">>]); _ -> Call(set_global, [Key, Value, <<"selfheal.cluster">>]) end || {Key, Value} <- Before,
+Call(value_global, [Key]) =/= Value] end end, F@with_same_limits = fun (Work, Timeout) -> ReadDisk = fun() ->
+rpc:call(node(), rabbit_disk_monitor, get_disk_free_limit, [], Timeout) end, ReadMemory = fun() -> rpc:call(node(),
+vm_memory_monitor, get_vm_memory_high_watermark, [], Timeout) end, {Disk, Memory} = {ReadDisk(), ReadMemory()}, try
+Work() after [rpc:call(node(), rabbit_disk_monitor, set_disk_free_limit, [Disk], Timeout) || is_integer(Disk),
+ReadDisk() =/= Disk], [rpc:call(node(), vm_memory_monitor, set_vm_memory_high_watermark, [Memory], Timeout) ||
+is_number(Memory) orelse element(1, Memory) =/= badrpc, ReadMemory() =/= Memory] end end, F@main = fun (#{seed := Seed,
+members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) -> F@with_change_lock(Members,
+fun() -> case F@detach_metadata_store(node()) of true -> Join = fun() -> F@join_if_empty(Seed, IsListed, Compared,
+Timeout) end, F@with_same_name_and_tags(Seed, fun() -> F@with_same_limits(Join, Timeout) end, Timeout); false ->
+store_not_ready end end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
@@ -930,23 +938,24 @@ F@imported F@mirror_nodes F@replica_nodes F@is_quorum_queue F@log_state F@has_em
 F@is_empty_stream F@is_idle F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data
 F@local_data F@fingerprints
 
-F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
-rabbit_queue_type:default_alias(); false -> classic end end, F@user_with_permissions = fun ({VHost, #{name := Name, tags
-:= Tags} = User}) -> Grant = maps:merge(maps:with([configure, write, read], User), #{user => Name, vhost => VHost}),
-[F@definition(<<"user">>, Name, Tags), F@definition(<<"permissions of">>, F@qualified(Name, VHost), Grant)] end,
-F@default_definitions = fun () -> {ok, VHost} = application:get_env(rabbit, default_vhost), {ok, User} =
-application:get_env(rabbit, default_user), {ok, Tags} = application:get_env(rabbit, default_user_tags), {ok, [Configure,
-Write, Read]} = application:get_env(rabbit, default_permissions), Default = #{name => User, tags => Tags, configure =>
-Configure, write => Write, read => Read}, ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit,
-cluster_name, <<>>)), [F@definition(<<"virtual host">>, VHost, []), F@definition(<<"description of virtual host">>,
-VHost, <<"Default virtual host">>), F@definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
-F@definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rabbit, cluster_tags, [])) |
-[F@definition(<<"default_queue_type of virtual host">>, Name, F@default_queue_type()) || Name <-
-rabbit_vhost:list_names()]] ++ lists:flatmap(F@user_with_permissions, [{VHost, Default} | F@default_users()]) end,
-F@main = fun (#{store := Store}) -> case F@members(Store) of [_] -> Definitions = F@definitions(), Imported =
-F@imported(Definitions), Defaults = F@default_definitions() ++ [One || {<<"password">>, _, 0} = One <- Definitions --
-Imported], {lists:sublist(F@local_data(), 10), Definitions -- Defaults, Imported, F@fingerprints(Definitions)}; [_, _ |
-_] -> joined; _ -> no_members end end, F@main(Script@inputs)
+F@boot_parameters = fun () -> ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit, cluster_name,
+<<>>)), [F@definition(<<"global parameter">>, <<"cluster_name">>, ClusterName), F@definition(<<"global parameter">>,
+<<"cluster_tags">>, application:get_env(rabbit, cluster_tags, []))] end, F@default_queue_type = fun () -> case
+erlang:function_exported(rabbit_queue_type, default_alias, 0) of true -> rabbit_queue_type:default_alias(); false ->
+classic end end, F@user_with_permissions = fun ({VHost, #{name := Name, tags := Tags} = User}) -> Grant =
+maps:merge(maps:with([configure, write, read], User), #{user => Name, vhost => VHost}), [F@definition(<<"user">>, Name,
+Tags), F@definition(<<"permissions of">>, F@qualified(Name, VHost), Grant)] end, F@default_definitions = fun () -> {ok,
+VHost} = application:get_env(rabbit, default_vhost), {ok, User} = application:get_env(rabbit, default_user), {ok, Tags}
+= application:get_env(rabbit, default_user_tags), {ok, [Configure, Write, Read]} = application:get_env(rabbit,
+default_permissions), Default = #{name => User, tags => Tags, configure => Configure, write => Write, read => Read},
+[F@definition(<<"virtual host">>, VHost, []), F@definition(<<"description of virtual host">>, VHost,
+<<"Default virtual host">>) | [F@definition(<<"default_queue_type of virtual host">>, Name, F@default_queue_type()) ||
+Name <- rabbit_vhost:list_names()]] ++ lists:flatmap(F@user_with_permissions, [{VHost, Default} | F@default_users()])
+end, F@main = fun (#{store := Store}) -> case F@members(Store) of [_] -> Definitions = F@definitions(), Imported =
+F@imported(Definitions) ++ [One || One <- F@boot_parameters(), lists:member(One, Definitions)], Defaults =
+F@default_definitions() ++ [One || {<<"password">>, _, 0} = One <- Definitions -- Imported],
+{lists:sublist(F@local_data(), 10), Definitions -- Defaults, Imported, F@fingerprints(Definitions)}; [_, _ | _] ->
+joined; _ -> no_members end end, F@main(Script@inputs)
 """)
 
 MISSING_FUNCTIONS = _link(r"""

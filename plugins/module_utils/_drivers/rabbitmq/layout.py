@@ -121,9 +121,13 @@ class NodesGroupedByCluster:
             for view in self.statuses_of_non_members.values()
             if _main_cluster_rank(view) == _main_cluster_rank(self.reference_node_status)
         )
-        return next(
-            (view for view in equal if view.peers or view.data or self.definitions_missing_from_cluster(view)), None
-        )
+        return next(filter(self._may_lose_by_joining, equal), None)
+
+    def _may_lose_by_joining(self, view: RabbitNodeStatus) -> bool:
+        """Two standalone nodes with different imports compete, because either may have changed them since its start."""
+        own, other = map(_imported_settings, (view, self.reference_node_status))
+        differs = own and (own != other if other else own & self._unshared(view))
+        return bool(view.peers or view.data or self.definitions_missing_from_cluster(view) or differs)
 
     def definitions_missing_from_cluster(self, lone: RabbitNodeStatus) -> frozenset[Definition]:
         """Return the definitions, except passwords, that a standalone node has, and its files and the cluster lack."""
@@ -148,6 +152,15 @@ class NodesGroupedByCluster:
 
     def _unshared(self, lone: RabbitNodeStatus) -> frozenset[Definition]:
         return (lone.definitions or frozenset()) - (self.reference_node_status.definitions or frozenset())
+
+
+def _imported_settings(view: RabbitNodeStatus) -> frozenset[Definition]:
+    """Return a standalone node's imports, except those that clients declare or that each start writes again."""
+    return frozenset(
+        one
+        for one in view.imported
+        if one.kind not in ("queue", "stream", "binding") and one.name not in ("cluster_name", "cluster_tags")
+    )
 
 
 def is_same_cluster(one: RabbitNodeStatus, other: RabbitNodeStatus) -> bool:

@@ -222,8 +222,8 @@ def describe_definitions_left_out(node: str, imports: Collection[Definition], us
     if imports:
         names = abbreviate_names({f"{one.kind} {one.name}" for one in imports})
         yield (
-            f"the file of definitions on {node} differs from the cluster in {names}. The join did not import the file, "
-            "but the node's next start will. Update the file, or make these changes in the cluster"
+            f"the configuration or the file of definitions on {node} differs from the cluster in {names}. The join "
+            "did not import that, but the node's next start will. Update the file, or change the cluster"
         )
     if users:
         yield (

@@ -125,6 +125,10 @@ class Layout:
             return None
         return min((one for one in known if known[one] == report.peer_ip), default=None)
 
+    @property
+    def responding_primaries(self) -> list[Server]:
+        return [self.servers[name] for name in self.slot_counts_by_primary if name in self.servers]
+
     def memory_limit(self, primary: str) -> MemoryLimit:
         shard = [self.servers[one] for one in (primary, *self.listed_replicas(primary)) if one in self.servers]
         return shard_memory_limit(shard, self.accept_eviction)

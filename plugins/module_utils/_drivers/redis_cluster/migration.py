@@ -14,6 +14,7 @@ from itertools import accumulate
 from typing import NamedTuple, NoReturn
 
 from ..._model.errors import ClusterError
+from ..._rules.doubts import describe_doubts
 from ..common.polling import poll_until
 from .connection import GOSSIP, Command, CommandRefusedError, ConnectionSettings, NoReplyError
 from .divided_slots import describe_stray_keys
@@ -21,7 +22,8 @@ from .key_mover import KeyMover
 from .key_transfer import Key, KeyTransfer, MigrationEndpoint, count_commands
 from .layout import Layout
 from .move_audit import MoveAudit
-from .replies import ClusterNodesLine, parse_cluster_nodes, parse_own_node_line
+from .proofs import doubt_measured_growth
+from .replies import ClusterNodesLine, counted_memory, parse_cluster_nodes, parse_own_node_line
 from .shards import as_slot_set, describe_slots, slot_count, slot_list
 from .slot_survey import SlotSurvey
 from .stray_keys import find_remaining_keys
@@ -164,10 +166,20 @@ class KeyMigration:
         keys = await transfer.measure(await transfer.list_keys(listed, BATCH * _CROWDED))
         candidates = [*keys, *(survey.largest[slot] for slot in crowded if slot in survey.largest)]
         largest = max(candidates, key=lambda key: key.size, default=None)
-        await mover.check_keys(sum(key.size for key in keys) + sum(survey.sizes[slot] for slot in crowded), largest)
+        size = sum(key.size for key in keys) + sum(survey.sizes[slot] for slot in crowded)
+        await mover.check_keys(size, largest)
+        self._check_growth(size, mover.audit)
         if largest:
             await transfer.probe(largest)
         await self._empty_and_assign(mover, lines, slots, counts, [] if crowded else keys)
+
+    def _check_growth(self, size: int, audit: MoveAudit) -> None:
+        """Stop before a batch that the plan has underestimated, because it took the keys to be spread evenly."""
+        layout, target = self._layout, self._target.server
+        growth = counted_memory(audit.on_receiver.after) - counted_memory(target.report.info) + size
+        doubts = doubt_measured_growth(target, growth, layout.responding_primaries, self._source.server)
+        if problem := size and describe_doubts(doubts, layout.accept_loss):
+            raise CommandRefusedError(f"the migration was stopped: {problem}")
 
     async def _empty_and_assign(
         self, mover: KeyMover, lines: _Lines, slots: int, counts: Mapping[int, int], keys: Sequence[Key] = ()

@@ -42,8 +42,10 @@ def why_slots_may_not_move(
             return Refusal(f"the slots cannot move to {target}: {problem}", Reason.DATA)
     pairs = ((layout.servers[move.source], layout.servers[move.target]) for move in moves)
     doubts = [one for pair in pairs for one in doubt_move(*pair, layout.accept_eviction)]
-    primaries = [layout.servers[name] for name in layout.slot_counts_by_primary if name in layout.servers]
-    doubts += (one for name, size in needed.items() for one in doubt_memory(layout.servers[name], size, primaries))
+    sources = [layout.servers[move.source] for move in moves]
+    for name, size in needed.items():
+        fullest = max(sources, key=lambda one: one.number("used_memory_peak"))
+        doubts += doubt_memory(layout.servers[name], size, layout.responding_primaries, fullest)
     return refuse_doubts(doubts, accept_loss)
 
 

@@ -4,7 +4,7 @@
 """Finds the proofs that a step lacks. Each has its own name in ``policy.accept_loss``. No I/O."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from ..._rules.doubts import Doubt
 from .server import Server
@@ -43,16 +43,26 @@ def doubt_move(source: Server, target: Server, accept_eviction: bool) -> Iterato
         yield doubt_about("key_size", server, cause)
 
 
-def doubt_memory(target: Server, needed: int, primaries: Iterable[Server]) -> Iterator[Doubt]:
-    """Doubt that a receiver without maxmemory has room for so many bytes, unless the cluster shows that it has."""
+def doubt_memory(target: Server, needed: int, primaries: Iterable[Server], source: Server) -> Iterator[Doubt]:
+    """Doubt that a receiver without maxmemory has room for so many bytes, unless the cluster shows that it has.
+
+    The source counts with its peak, because it shrinks during the move, which must not be refused halfway.
+    """
+    peak = source.number("used_memory_peak") - source.number("used_memory_startup")
     is_small = needed <= _SMALL * max(target.number("used_memory"), target.number("used_memory_rss"))
-    is_usual = target.data_bytes + needed <= max(one.data_bytes for one in primaries)
+    is_usual = target.data_bytes + needed <= max(peak, *(one.data_bytes for one in primaries))
     if not (target.number("maxmemory") or is_small or is_usual):
         cause = (
             f"{target.name} would get about {needed:,} more bytes, and hold more than any primary does now. It has no "
             "maxmemory, so it could be killed for lack of memory, and lose the moved keys"
         )
         yield doubt_about("maxmemory", target, f"{cause}. Set maxmemory below the limit of its host or container")
+
+
+def doubt_measured_growth(target: Server, growth: int, primaries: Sequence[Server], source: Server) -> Iterator[Doubt]:
+    """Doubt a move whose keys have turned out much larger than planned, as with one crowded slot."""
+    if any(doubt_memory(target, int(growth / (1 + _SMALL)), primaries, source)):
+        yield from doubt_memory(target, growth, primaries, source)
 
 
 def doubt_stray_keys(primary: Server) -> Iterator[Doubt]:

@@ -28,7 +28,7 @@
 %%      started again and accepts clients, so steps 2 to 4 are repeated.
 %%   6. Join. RabbitMQ 3 must be stopped for that and is started again. RabbitMQ 4 restarts by itself, unless that
 %%      would import the node's definitions over the cluster's.
-%%   7. Serve clients again, and restore the limits that the node had, whatever the result.
+%%   7. Serve clients again, and restore the node's limits and the cluster's name and tags, whatever the result.
 -module(join).
 -export([main/1]).
 -import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, detach_metadata_store/1]).
@@ -40,10 +40,27 @@
 main(#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
     with_change_lock(Members, fun() ->
         case detach_metadata_store(node()) of
-            true -> with_same_limits(fun() -> join_if_empty(Seed, IsListed, Compared, Timeout) end, Timeout);
+            true ->
+                Join = fun() -> join_if_empty(Seed, IsListed, Compared, Timeout) end,
+                with_same_name_and_tags(Seed, fun() -> with_same_limits(Join, Timeout) end, Timeout);
             false -> store_not_ready
         end
     end).
+
+%% When this node starts as a member, it overwrites the cluster's name and tags with those in its configuration.
+with_same_name_and_tags(Seed, Work, Timeout) ->
+    Call = fun(Function, Arguments) -> rpc:call(Seed, rabbit_runtime_parameters, Function, Arguments, Timeout) end,
+    Before = [{Key, Call(value_global, [Key])} || Key <- [cluster_name, cluster_tags]],
+    try
+        Work()
+    after
+        [case Value of
+             {badrpc, _} -> ok;
+             not_found -> Call(clear_global, [Key, <<"selfheal.cluster">>]);
+             _ -> Call(set_global, [Key, Value, <<"selfheal.cluster">>])
+         end
+         || {Key, Value} <- Before, Call(value_global, [Key]) =/= Value]
+    end.
 
 %% A restart discards the limits that were set with rabbitmqctl. The alarm that they had ended would block all publishers.
 with_same_limits(Work, Timeout) ->

@@ -25,7 +25,7 @@ main(#{store := Store}) ->
     case members(Store) of
         [_] ->
             Definitions = definitions(),
-            Imported = imported(Definitions),
+            Imported = imported(Definitions) ++ [One || One <- boot_parameters(), lists:member(One, Definitions)],
             Defaults = default_definitions() ++ [One || {<<"password">>, _, 0} = One <- Definitions -- Imported],
             {lists:sublist(local_data(), 10), Definitions -- Defaults, Imported, fingerprints(Definitions)};
         [_, _ | _] ->
@@ -34,17 +34,20 @@ main(#{store := Store}) ->
             no_members
     end.
 
+%% RabbitMQ writes these from its configuration at each start.
+boot_parameters() ->
+    ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit, cluster_name, <<>>)),
+    [definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
+     definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rabbit, cluster_tags, []))].
+
 default_definitions() ->
     {ok, VHost} = application:get_env(rabbit, default_vhost),
     {ok, User} = application:get_env(rabbit, default_user),
     {ok, Tags} = application:get_env(rabbit, default_user_tags),
     {ok, [Configure, Write, Read]} = application:get_env(rabbit, default_permissions),
     Default = #{name => User, tags => Tags, configure => Configure, write => Write, read => Read},
-    ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit, cluster_name, <<>>)),
     [definition(<<"virtual host">>, VHost, []),
-     definition(<<"description of virtual host">>, VHost, <<"Default virtual host">>),
-     definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
-     definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rabbit, cluster_tags, []))
+     definition(<<"description of virtual host">>, VHost, <<"Default virtual host">>)
      | [definition(<<"default_queue_type of virtual host">>, Name, default_queue_type())
         || Name <- rabbit_vhost:list_names()]]
         ++ lists:flatmap(fun user_with_permissions/1, [{VHost, Default} | default_users()]).

@@ -194,8 +194,16 @@ def using(size, **info):
 )
 def test_receiver_without_maxmemory_may_grow_a_little_or_as_far_as_another_primary(needed, fullest, info, is_doubted):
     target = server(2, **using(100, **{"maxmemory": "0", **info}))
-    doubts = proofs.doubt_memory(target, needed, [target, server(1, **using(fullest))])
+    doubts = proofs.doubt_memory(target, needed, [target, server(1, **using(fullest))], server(3, **using(0)))
     assert [entry for one in doubts for entry in one.names] == entries("maxmemory:2") * is_doubted
+
+
+@pytest.mark.parametrize(("needed", "planned", "measured"), [(50, 0, 0), (51, 1, 0), (63, 1, 0), (64, 1, 1)])
+def test_source_counts_with_its_peak_and_a_measured_batch_may_exceed_the_plan_a_little(needed, planned, measured):
+    target = server(2, **using(100, maxmemory="0"))
+    source = server(1, **using(10, used_memory_peak="157", used_memory_startup="7"))
+    checks = proofs.doubt_memory, proofs.doubt_measured_growth
+    assert [len(list(check(target, needed, [target, source], source))) for check in checks] == [planned, measured]
 
 
 def libraries(**code):

@@ -162,6 +162,12 @@ def test_advice_for_an_unlisted_member_depends_on_whether_it_runs_and_what_it_ho
     assert [text for _names, text in advice("ab", on_a=None)] == [MNESIA.to_leave]
 
 
+def test_no_removal_is_advised_for_a_member_that_a_table_needs_for_its_majority() -> None:
+    a = schema("acd", "a", sole_copies=frozenset({("c", "t")}), without_majority=frozenset({("c", "t")}))
+    needed, other = compare_member_lists(listing("a"), lettered("a", a=a), lambda _name: False)
+    assert ("has c, which" in needed, "while t lacks its majority" in needed, other[-7:]) == (True, True, " ['d']]")
+
+
 def test_member_lists_are_compared_only_for_ready_listed_nodes() -> None:
     seen = lettered("abc", a=schema("ab"), b=schema("ab"), c=schema("c"))
     starting = Discovery.complete([Node("a"), Node("b"), Node("c", state=NOT_READY)])

@@ -50,7 +50,8 @@ import_all() ->
     rabbit_definitions:maybe_load_definitions().
 
 %% With cluster_formation.target_cluster_size_hint, RabbitMQ imports queues and bindings only on the node that completes
-%% a new cluster. If the cluster has one of these queues, that import is over, and the other queues were deleted.
+%% a new cluster. That import is over if the cluster has one of these bindings or, if there are none, one of these queues.
+%% A client may have declared a queue before. What is missing after the import was deleted.
 import_deferred_queues() ->
     Existing = [{VHost, Name} || Queue <- all_queues(), {resource, VHost, _, Name} <- [amqqueue:get_name(Queue)]],
     Size = rabbit_nodes:target_cluster_size_hint(),
@@ -63,5 +64,10 @@ import_deferred_queues() ->
             Entries = file_entries(Documents),
             Wanted = [{VHost, Name} || #{<<"vhost">> := VHost, <<"name">> := Name} <- Entries(queues)],
             Deferred = #{<<"queues">> => Entries(queues), <<"bindings">> => Entries(bindings)},
-            Wanted =/= [] andalso Wanted -- Existing =:= Wanted andalso rabbit_definitions:import_parsed(Deferred)
+            Bound = [{VHost, Source, Target} || VHost <- rabbit_vhost:list_names(),
+                     {binding, {resource, _, _, Source}, _, {resource, _, _, Target}, _} <- rabbit_binding:list(VHost)],
+            Bindings = [{VHost, Source, Target} || #{<<"vhost">> := VHost, <<"source">> := Source,
+                                                     <<"destination">> := Target} <- Entries(bindings)],
+            {Named, Found} = case Bindings of [] -> {Wanted, Existing}; _ -> {Bindings, Bound} end,
+            Named =/= [] andalso Named -- Found =:= Named andalso rabbit_definitions:import_parsed(Deferred)
     end.
