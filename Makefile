@@ -52,7 +52,7 @@ docs: ## Build the documentation in .build/docs
 	@scripts/setup docs
 	@.venv/nox/bin/nox -s docs
 
-tables: ## Update the manual's tables of strategy and driver options
+tables: ## Update the manual's lists of driver and policy options
 	@scripts/setup test
 	@$(PYTHON) -m tests.harness.docs.option_tables
 

@@ -8,12 +8,11 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 attributes:
   check_mode:
-    description: Can run in check mode and return changed status prediction without modifying target.
+    description: Predicts its changes, and makes none.
   diff_mode:
-    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
+    description: Shows what has changed, or would change.
   idempotent:
-    description: When run twice in a row outside check mode, with the same arguments, the second invocation indicates
-      no change.
+    description: A second run with the same arguments changes nothing.
   platform:
     description: Platforms that the module runs on.
     support: full
@@ -23,8 +22,7 @@ attributes:
     ACTION_GROUP = r"""
 attributes:
   action_group:
-    description: Use C(group/selfheal.cluster.cluster) in C(module_defaults) to set defaults for this module. Each
-      module ignores a default for an option that it does not have.
+    description: Takes the C(module_defaults) of C(group/selfheal.cluster.cluster) for the options that it has.
     support: full
     membership:
       - selfheal.cluster.cluster
@@ -33,14 +31,9 @@ attributes:
     IN_PROCESS = r"""
 attributes:
   action:
-    description: Indicates this has a corresponding action plugin so some parts of the options can be executed on the
-      controller.
+    description: Runs inside Ansible's process on a local connection, and writes nothing to the system log. It runs as
+      an ordinary module with C(become), C(async), C(timeout), C(environment) or another Python, and on macOS.
     support: full
-    details:
-      - On a local connection that uses Ansible's own Python, the task runs inside the Ansible process. This saves about
-        a second of module startup and writes nothing to the system log.
-      - It runs as an ordinary module with C(become), C(async), C(timeout), C(environment) or a different
-        C(ansible_python_interpreter), on any other connection, and on macOS.
   async:
     description: Supports being used with the C(async) keyword.
     support: full

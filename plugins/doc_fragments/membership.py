@@ -4,321 +4,209 @@
 """Documentation of a topology's options. Types, defaults and choices come from their declarations."""
 
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC, TOPOLOGY_SPEC
-from ._reference import describe_options, refer_to_options
+from ._reference import USUAL_PAGE, describe_options, refer_to_options
 
-_TOPOLOGY = r"""
+TOPOLOGY_TEXTS = r"""
 topology:
   - The name of the topology, which is one cluster together with the source of its nodes.
-  - Without O(strategy), the task finds this topology in a cluster file that is given with C(-i) (see
-    P(selfheal.cluster.nodes#inventory)). It then runs on the controller with the topology's options, secrets and state,
-    whichever host the play is for. For a topology behind a bastion, set C(delegate_to) to the topology's name.
-  - The hosts of a batch that give the same options share one run. Only the first reports a change.
-  - Such a task's O(policy) and O(driver_config) change single keys, and O(policy.protect) is added to. Its other
-    options replace the topology's. It cannot change O(config), O(driver), O(extra_sources), O(memory) or
-    O(policy.scope), which select the state. The topology's templates see the play's variables, but not its host's.
-  - The task uses its own C(environment), and that of a play for the controller.
-  - A task with its own O(strategy) keeps its options, and runs on its own host.
-  - A task without a name keeps no state unless it sets O(memory), so it never makes a delayed removal
-    (O(policy.absent_for)). For example, a running node that has left DNS stays. Set a name to change that.
+  - Without O(strategy), the task finds it in a cluster file that is given with C(-i), and runs on the controller, once
+    for each batch. Only the first host reports a change. For a topology behind a bastion, set C(delegate_to) to its
+    name.
+  - Such a task's O(policy) and O(driver_config) change single keys, and its other options replace the file's. It cannot
+    change O(config), O(driver), O(extra_sources), O(memory) or O(policy.scope).
+  - A task with its own O(strategy) runs on its own host. Without a name or O(memory) it keeps no state, so a running
+    node that has left DNS is never pruned.
 strategy:
-  - The source that lists the nodes that should be in the cluster. It is required unless O(topology) names a topology of
-    a cluster file.
-  - V(kubernetes) reads EndpointSlices, Endpoints or Pods from the API server.
-  - V(dns) reads the A and AAAA records of C(config.query). V(dns_srv) reads its SRV records.
-  - V(kubernetes_dns) and V(kubernetes_dns_srv) read the DNS records of a headless Kubernetes Service.
-  - V(static) uses the list in C(config.nodes), which is fixed for the whole run.
-  - V(local_epmd) queries the Erlang port mapper (epmd) on the local host for its registered nodes. V(erlang_hosts)
-    queries epmd on each host in a C(.hosts.erlang) file.
-  - V(gossip) listens for libcluster heartbeats. It may miss a node that is running, so it never prunes unless the
-    policy sets C(prune_unauthoritative).
-  - V(rancher) queries Rancher's metadata service for the containers of the service in which the module runs.
-  - V(inventory) reads the Ansible inventories in C(config.sources) with C(ansible-inventory), again for every poll and
-    without their cache. A source that cannot be parsed makes the discovery fail. A warning from an inventory plugin, or
-    a host without an address, makes it partial.
-  - V(command) runs C(config.argv) for every poll, and reads a list of nodes from its output.
+  - The source of the nodes. It is required unless a cluster file defines O(topology).
+  - V(kubernetes) reads the API server. V(dns) reads A and AAAA records, and V(dns_srv) SRV records. V(kubernetes_dns)
+    and V(kubernetes_dns_srv) read those of a headless Service. M(selfheal.cluster.nodes_info) describes the others.
 extra_sources:
-  - Further sources, whose nodes form one mesh with those of O(strategy). Only the drivers V(erlang) and V(exec) support
-    this.
-  - While one source fails, the nodes of the others still join, and no member is removed.
-extra_sources.strategy: The kind of source, as in O(strategy).
-extra_sources.config: The options of that strategy. Nothing is inherited from O(config).
+  - Further sources for the same mesh, with the driver V(erlang) or V(exec). Each has the keys C(strategy) and
+    C(config), and inherits nothing. While one source fails, no member is removed.
 driver:
-  - The kind of cluster, which determines how its membership is read and changed.
-  - V(erlang) manages the links between Erlang or Elixir nodes. It connects to all members as a hidden node, over the
-    Erlang distribution protocol.
-  - V(ejabberd) manages the members of an ejabberd cluster, over the Erlang distribution protocol.
-  - V(etcd) manages the member list of an etcd cluster, over etcd's JSON gateway.
-  - V(rabbitmq) manages the members of a RabbitMQ cluster, over the Erlang distribution protocol.
-  - V(redis_cluster) manages the nodes, replicas and slots of a Redis or Valkey cluster.
-  - V(external) manages any other system, through the program in O(driver_config.program) or O(driver_config.argv).
-  - V(exec) manages any other mesh. It runs the commands in O(list_nodes), O(connect) and O(disconnect) on the host
-    where the module runs.
-driver_config: The options of the driver. An option that the chosen O(driver) does not support is an error.
+  - The kind of cluster. V(erlang) links Erlang or Elixir nodes, and connects to them as a hidden node. Each
+    R(other driver,ansible_collections.selfheal.cluster.docsite.choosing_a_driver) has a page in the manual, with its
+    options.
+driver_config: The options of the driver. These are for V(erlang).
 driver_config.accept_eviction:
-  - Whether slots may move to a primary, and a replica may take over, although its C(maxmemory) makes it evict keys. Set
-    it only for a pure cache.
+  - Whether a node may get slots or be promoted although its C(maxmemory) makes it evict keys. Set it only for a cache.
 driver_config.argv:
-  - Your own program and its arguments, as a list. It runs without a shell, on the host where the module runs. Put
-    secrets into O(driver_config.secrets), because other users can see arguments.
-  - Either this option or O(driver_config.program) is required.
+  - Your program and its arguments, as a list. It runs without a shell, on the module's host. Other users can see the
+    arguments, so use O(driver_config.secrets). Either this option or O(driver_config.program) is required.
 driver_config.backup:
-  - A directory for snapshots, on the host where the module runs. Before the first change of a run, an etcd snapshot is
-    saved there, readable only by its owner. If the snapshot fails, nothing is changed.
-driver_config.backup_keep: How many snapshots of this topology to keep in O(driver_config.backup).
+  - A directory on the module's host for a private snapshot before a run's first change. If the snapshot fails, nothing
+    is changed.
+driver_config.backup_keep: How many snapshots of this topology to keep.
 driver_config.backup_timeout: The timeout for saving a snapshot.
 driver_config.change_timeout:
-  - The time after which the program is killed in any operation but C(read). The outcome is then unknown.
-driver_config.client_port:
-  - The port on which the members serve clients. It overrides the ports of the nodes.
-  - If it is not set, it is the discovered port of each node, or V(2379) if the node has none.
+  - The timeout for each operation but C(read). The program is then killed, with an unknown outcome.
+driver_config.client_port: The client port of all members. If it is not set, it is each node's own port, or V(2379).
 driver_config.cookie:
-  - The Erlang cookie of the cluster. Ansible masks the cookie in all output, even inside a node's name. A cookie
-    shorter than 6 characters can therefore garble the output, and causes a warning.
-  - Leading and trailing whitespace is ignored. Quote a cookie that looks like a number.
-  - If neither this option nor O(driver_config.cookie_file) is set, the cookie is read from C(~/.erlang.cookie) or
-    C($XDG_CONFIG_HOME/erlang/.erlang.cookie).
-driver_config.cookie_file: The file that contains the cookie, on the host where the module runs.
+  - The Erlang cookie. Quote one that looks like a number. It is masked in all output, so a cookie of fewer than 6
+    characters can garble names.
+  - Without it and O(driver_config.cookie_file), C(~/.erlang.cookie) or C($XDG_CONFIG_HOME/erlang/.erlang.cookie) is
+    read.
+driver_config.cookie_file: A file with the cookie, on the host where the module runs.
 driver_config.create:
   - Whether to form a cluster if all listed nodes are empty. If earlier runs saw another cluster,
     O(policy.allow_new_cluster) is needed too.
 driver_config.directory:
-  - The working directory of the program. If it is not set, the controller uses the directory of the cluster file, or
-    else of the playbook.
-driver_config.down_path:
-  - A JMESPath expression like O(driver_config.path) that selects the members that the cluster reports as unreachable.
-driver_config.epmd_port: The port of the Erlang port mapper on the members' hosts.
-driver_config.format:
-  - The output format of O(list_nodes), V(lines) for one name per line or V(json) for one JSON document.
+  - The program's working directory. On the controller, it is otherwise the cluster file's or the playbook's.
+driver_config.down_path: Like O(driver_config.path), for the members that the cluster reports as unreachable.
+driver_config.epmd_port: The port of epmd on the members' hosts.
+driver_config.format: The output of O(list_nodes), one name per line or one JSON document.
 driver_config.grow:
   - Whether to add a replica of every quorum queue and stream on a node after it has joined. A drained node gets them
     once it is revived.
 driver_config.lost:
-  - The IDs of members that have lost their data, as shown by the playbook C(status) or by C(etcdctl member list). The
-    driver does not verify that the data is lost.
-  - If such a member is dead, it is removed after O(policy.absent_for) even though the source lists its server, and the
-    server is added again as a new member. Afterwards, delete the ID from this list.
-  - A member that another tool added and that has never started is removed too if its ID is in this list.
+  - The IDs of members that have lost their data, as C(status) shows them. The driver does not verify the loss. If such
+    a member is dead, it is removed after O(policy.absent_for) even though the source lists its server, which is then
+    added as a new member. Afterwards, delete the ID from this list.
+  - etcd: A member that another tool added, and that has never started, is removed too.
 driver_config.max_lag: The time within which a member must reach the leader's position to count as caught up.
 driver_config.mesh_only:
-  - Whether to connect and disconnect nodes even if they share a Mnesia database, which has its own member list. It has
-    no effect on RabbitMQ nodes, whose links the driver never changes.
-  - A partition of Mnesia, or a listed node with a schema of its own, is reported with or without this option. CouchDB's
-    member list is checked only without it.
+  - Whether to change links even if the nodes share a Mnesia database, and to ignore CouchDB's member list. Mnesia's
+    problems are still reported, and RabbitMQ's links are never changed.
 driver_config.min_primaries:
   - The fewest primaries that a drain may leave. Two primaries cannot elect a replica when one of them fails.
 driver_config.node_name:
-  - The driver's own node name, which should begin with V(remsh), such as V(remsh-ansible@10.0.0.5). Set it only if the
-    members accept a fixed list of names. Only one run at a time can use the name.
-  - Under any other name, the hash rings of Cachex, libring and Swarm give the driver a share of the
-    application's keys, and requests for those keys fail.
+  - The driver's own node name, if the members accept only listed names. One run at a time can use it. Begin it with
+    V(remsh), or Cachex, libring and Swarm give the driver a share of the keys.
 driver_config.options: The program's own settings, which it gets with each request.
 driver_config.other_applications:
-  - The basenames of other applications whose addresses the source lists too, such as V(admin). Shell patterns are
-    allowed.
-  - An address at which such a node runs, and the listed node does not, is left out of the verdict and the results. A
-    known member still counts as down, and no member becomes removable.
-driver_config.parallel: The maximum number of members to contact, or commands to run, at the same time.
+  - Basenames or patterns of other applications whose addresses the source lists too. An address with only such a node
+    is ignored, unless a known member ran there.
+driver_config.parallel:
+  - erlang ejabberd rabbitmq: How many members to contact at once.
+  - exec external: How many commands to run at once.
 driver_config.path:
-  - Required with O(driver_config.format=json). A JMESPath expression that selects the member names from the output as a
-    list of strings, such as C(members[*].name). Use O(driver_config.down_path) for members that the cluster reports as
-    unreachable.
+  - Required with O(driver_config.format=json). A JMESPath expression for the list of member names, such as
+    C(members[*].name).
 driver_config.password: The password of O(driver_config.username).
 driver_config.peer_addresses:
-  - Where the other members reach a node, by the name of the node in the source. It is needed for a new member if peers
-    and clients use different networks, and it overrides the node's own C(peer_address).
-  - Each value is a host, C(host:port) or a URL, or a list of these. A value without a scheme gets the scheme of the
-    other members. For a value without a port, see O(driver_config.peer_port).
-  - It is used when a member is added, and by O(driver_config.update_peer_urls).
+  - Where peers reach a node, by its name in the source, if clients use another network. It overrides the node's
+    C(peer_address). Each value is a host, C(host:port), a URL, or a list of these. A missing scheme comes from the
+    other members, and a missing port from O(driver_config.peer_port).
 driver_config.peer_port:
-  - The port on which a new member will listen for its peers. It overrides the peer ports of the nodes.
-  - If it is not set, it is the node's own C(peer_port), or else V(2380). If the node's client port is not 2379, it is
-    that port plus the offset between client port and peer port on the existing members.
+  - The peer port of new members. If it is not set, it is the node's own C(peer_port), or else V(2380). With another
+    client port than 2379, it keeps the existing members' offset between the two ports.
 driver_config.port:
-  - With Erlang nodes it is the distribution port, if all members listen on the same fixed port. The port mapper is then
-    not queried. It overrides the ports of the nodes.
-  - With V(external) it is the port that the program gets for a node that has no port of its own.
-  - With V(redis_cluster) it is the client port of the nodes that have no port of their own. If it is not set, those
-    nodes use V(6379).
+  - erlang ejabberd rabbitmq: The distribution port, if all members use the same. Epmd is then not queried.
+  - external: The port that the program gets for a node that has no port of its own.
+  - redis_cluster: The client port of the nodes that have no port of their own. If it is not set, it is V(6379).
 driver_config.program:
-  - A program that the collection ships, instead of O(driver_config.argv). It runs with the Python that runs the module.
-    V(galera) needs the library C(PyMySQL), and V(mongodb) needs C(pymongo).
+  - A program of the collection, instead of O(driver_config.argv). It runs with the module's Python. V(galera) needs the
+    library C(PyMySQL), and V(mongodb) needs C(pymongo).
 driver_config.rebalance:
   - Whether to move slots to each primary that is more than 2 percent below an even share. A new node becomes such a
     primary once all primaries have O(driver_config.replicas) replicas.
 driver_config.replicas:
-  - How many replicas each primary should have. Empty nodes and surplus replicas are attached until that is met, and a
-    replica that is needed for it is not removed.
-  - If it is not set, empty nodes are attached until each primary has as many replicas as the primary with the most.
+  - How many replicas each primary should have. Runs attach empty nodes and surplus replicas, and remove no replica that
+    is needed. If it is not set, they attach empty nodes up to the most that any primary has.
 driver_config.reversible:
   - Whether O(connect) can bring back a live member that O(disconnect) removed. If so, live members may be pruned,
     unless O(policy.prune_live) is false.
 driver_config.secrets:
   - Strings that the program gets on standard input with each request, by name. They are masked in all output.
 driver_config.timeout:
-  - With V(exec) it is the timeout for each command, and with V(external) for each C(read).
-  - With the other drivers it is the timeout for connecting and authenticating to a member, and separately for each
-    call. A call that connects members gets 8 more seconds.
-driver_config.tls:
-  - The TLS settings, for Erlang nodes that run with C(-proto_dist inet_tls) and for other members that serve clients
-    over TLS. If it is not set, TLS is not used. V({}) enables TLS without further settings.
-driver_config.tls.ca_cert:
-  - A PEM file with the CA certificates that verify the members' certificates.
-  - If it is not set, the trust store of the operating system is used.
-driver_config.tls.check_hostname:
-  - Whether a member's certificate must be valid for the host in the member's name. For an Erlang node, that is the part
-    after the C(@).
-  - It has no effect with O(driver_config.tls.validate_certs=false).
-driver_config.tls.client_cert:
-  - A file with the driver's client certificate and any intermediate certificates. It is needed if the members require
-    client certificates (C(fail_if_no_peer_cert) in Erlang).
-driver_config.tls.client_key:
-  - A file with the key of O(driver_config.tls.client_cert), without a passphrase.
-  - If it is not set, the key is read from the file of the certificate.
-driver_config.tls.validate_certs: Whether the certificates of the members are verified.
+  - erlang ejabberd etcd rabbitmq redis_cluster: The timeout for connecting to a member, and for each call. Linking
+      Erlang nodes gets 8 more seconds.
+  - exec: The timeout for each command.
+  - external: The timeout for each C(read).
+driver_config.tls: Turns TLS on, as for nodes with C(-proto_dist inet_tls). V({}) turns it on without further settings.
+driver_config.tls.ca_cert: The CA file, in place of the system's trust store.
+driver_config.tls.check_hostname: Whether a certificate must match the host in the member's name.
+driver_config.tls.client_cert: A file with the driver's certificate and its chain.
+driver_config.tls.client_key: The certificate's key, without a passphrase, if it is in a separate file.
+driver_config.tls.validate_certs: Whether to verify the members.
 driver_config.transitive:
-  - Whether a single connect between two parts of the cluster merges them. Otherwise O(connect) runs for each missing
-    link.
-  - It also declares that a removal on one member spreads to the others. O(disconnect) then runs on one member first,
-    and on the others only if they still list the node 3 seconds later.
+  - Whether one O(connect) merges two parts of the cluster, and a removal spreads between members. O(disconnect) then
+    runs on one member, and on the others only if they still list the node 3 seconds later.
 driver_config.transport:
-  - How the driver reaches a member.
-  - V(direct) connects to the member's address. V(port_forward) connects to its pod through the Kubernetes API server,
-    for a controller that cannot reach the pod network. It requires O(strategy=kubernetes), whose API server it uses,
-    and the Python library websockets 15 or newer.
+  - V(port_forward) reaches the pods through the API server, from outside the pod network. It needs
+    O(strategy=kubernetes) and the library websockets 15 or newer.
 driver_config.unsettled_path:
-  - A JMESPath expression like O(driver_config.path) that selects members in transition, such as those that Serf calls
-    C(leaving). They are never pruned. A member that stays in transition for more than a few seconds is reported as
-    refused with the reason C(unsteady).
+  - Like O(driver_config.path), for members in transition, which are never pruned. After a few seconds, they are
+    reported as C(unsteady).
 driver_config.update_peer_urls:
-  - Whether to update the peer URL of a voting member that has moved to another address, so that the other members can
-    no longer connect to it. Otherwise the run reports the command for that.
-  - The new URL comes from O(driver_config.peer_addresses), or else from the node's address if the member advertises
-    that address to clients.
+  - Whether to update the peer URL of a voter that has moved to another address. Otherwise the run prints the command.
+    The new URL comes from O(driver_config.peer_addresses), or else from the node's address if the member advertises it
+    to clients.
 driver_config.username:
-  - The user to log in as, if authentication is enabled. With etcd it needs the role C(root). With Redis it is an ACL
-    user, V(default) if only a password is set.
+  - etcd: The user to log in as, if authentication is enabled. It needs the role C(root).
+  - redis_cluster: The ACL user. It is V(default) if only a password is set.
 connect:
-  - How to connect two nodes. The observer is the member on which the call or command acts, and the node is its new
-    peer.
-  - With O(driver=erlang) it is an optional call, C([module, function, args]), that replaces the driver's built-in
-    method. The node's name is appended to the arguments. A string becomes an atom. A dictionary with the single key
-    C(binary) or C(charlist) becomes a value of that type.
-  - With O(driver=exec) it is a required command, given as a list of arguments and run without a shell. The placeholders
-    C({observer}), C({observer_address}), C({observer_port}), C({node}), C({node_address}) and C({node_port}) are
-    replaced.
-disconnect: The call or command that disconnects an observer from a node, in the same format as O(connect).
-list_nodes:
-  - The call or command that lists an observer's peers, in the same format as O(connect). No node name is appended to a
-    call, and a command cannot use C({node}), C({node_address}) or C({node_port}).
+  - A call C([module, function, args]) that connects a node in place of the built-in method. The node's name is appended
+    to the arguments. A string becomes an atom, unless it is in a dictionary with the key C(binary) or C(charlist). The
+    driver V(exec) takes a command.
+disconnect: Like O(connect), to disconnect a node.
+list_nodes: Like O(connect), to list a member's peers. No name is appended.
 memory:
-  - Where the topology's state is stored. This is either a directory on the host where the module runs, or
-    V(kubernetes://NAMESPACE) for a ConfigMap that every controller can reach. Runs that share the state share a lock,
-    pauses, the time since which a node is missing, and recent and pending changes. It contains no secrets.
-  - Kubernetes credentials are found as for the strategy V(kubernetes). To select others, append C(?context=NAME),
-    C(?kubeconfig=PATH) or both, or C(?credentials=pod) for the service account of the pod.
-  - If it is not set, a topology that has a name uses C($SELFHEAL_CLUSTER_MEMORY), or else the state of the schedule on
-    this host that runs the topology, or else C(selfheal.cluster) in Ansible's home directory (C($ANSIBLE_HOME) or
-    C(~/.ansible)). V(false) turns stored state off.
-  - If the directory cannot be used, the run warns and continues without stored state. It then removes no member of a
-    cluster with a member table. If the API cannot be used, the run warns, and its only changes are to connect the nodes
-    of a mesh, such as Erlang nodes.
+  - Where the state is stored, with the lock, pauses and timers. Give a directory, V(kubernetes://NAMESPACE) for a
+    ConfigMap, or V(false). To select the credentials for a ConfigMap, append C(?context=NAME), C(?kubeconfig=PATH) or
+    both, or C(?credentials=pod).
+  - If it is not set, a named topology uses C($SELFHEAL_CLUSTER_MEMORY), or the state of its schedule on this host, or
+    C(selfheal.cluster) in C($ANSIBLE_HOME) or C(~/.ansible).
 paused_until:
-  - Pauses changes until this time, such as V(2027-01-24) or V(2027-01-24 18:00 +01:00). A time without a zone is in
-    UTC. Runs still read the cluster, and refuse each change with the reason C(paused).
-  - If M(selfheal.cluster.membership_pause) has also set a pause, the pause that ends later applies.
+  - Refuses all changes until this time, such as V(2027-01-24 18:00 +01:00). A time without a zone is in UTC. Of two
+    pauses, the longer applies.
 policy:
-  - The limits on what a run may change. Each refused action causes a warning and appears in the result with its reason.
-  - A key that the chosen O(driver) does not use is an error.
+  - The limits on what a run may change. Each refused action causes a warning.
+    R(The policy guide,ansible_collections.selfheal.cluster.docsite.policy) explains them, and has the further keys for
+    etcd, RabbitMQ and Redis.
 policy.accept_loss:
-  - Patterns for the data that a step may lose, and for the checks that cannot run. Each entry has the form
-    C(kind:subject), and allows only one kind of step. A refusal prints the entry that it needs, and each driver's page
-    in the manual describes its kinds.
-  - For example, V(queue:shop/orders), V(stream:*), V(table:archive) and V(slots:0-5460) allow the removal of a member
-    that holds the only replica of that data. V(transient:*) allows a stop that deletes RabbitMQ's transient messages.
-  - With O(driver=etcd), O(driver=rabbitmq) and O(driver=external), the exact word V(majority) allows a stop that cannot
-    avoid the loss of a majority, as in a cluster of one or two voters. The other voters and replicas must still run and
-    have caught up, and all other checks apply. It never allows a removal.
+  - Patterns for data that a step may lose, and for checks that cannot run, such as V(unchecked:*), V(table:archive) or
+    V(slots:0-5460). Each allows one kind of step. A refusal prints the entry that it needs.
 policy.absent_for:
-  - How long a node must be missing from complete discoveries before it may be pruned. Give seconds or a duration such
-    as V(10m). Until then the prune is refused with the reason C(not_yet).
-  - A gap between two discoveries counts for at most a third of this time. Cached answers do not count.
-  - The time adds up across all runs that share the state directory (O(memory)), except in check mode. Without a
-    state directory it counts within one run only, so a value above a few seconds requires a loop (C(duration)).
-  - If it is not set, it is V(10m) for a cluster with a member table, V(5m) for the live members of any other cluster
-    with a generated list (not C(static) or an inventory file), and otherwise V(0s).
-  - V(0) declares that every answer of the source lists all nodes.
-policy.allow_empty:
-  - Whether a complete discovery that lists no nodes may prune the members that are known from an earlier round.
+  - How long a node must be missing from the source before it is pruned. That takes at least four runs with one state
+    (O(memory)).
+  - If it is not set, it is V(10m) with a member table, V(5m) for a running node of a generated list such as DNS or
+    Kubernetes, and otherwise V(0s).
+policy.allow_empty: Whether an empty list may prune the members that an earlier round saw.
 policy.allow_new_cluster:
-  - With V(external), V(rabbitmq) and V(redis_cluster), whether a run may create or adopt a cluster in place of the
-    cluster that the state directory knows. Otherwise such a run changes nothing, and its verdict is not V(whole).
-  - With V(etcd) and V(external), also whether a run may add members again after most of them have vanished from the
-    member list at once, as they do after C(--force-new-cluster).
-  - Set it for one run after the old cluster is lost, or permanently if the cluster's data is disposable. The first
-    cluster of a topology needs it only with V(etcd), if the listed nodes that do not respond outnumber the members.
-policy.confirmation_interval: The time between the discoveries that O(policy.confirmations) requires.
-policy.confirmations: How many consecutive complete discoveries must omit a node before it is pruned.
+  - Whether a run may create or adopt a cluster in place of the one that the state knows. With V(etcd) and V(external),
+    it may also add members again after most have vanished at once, as after C(--force-new-cluster). Set it for one run,
+    or permanently if the data is disposable. A first etcd cluster needs it if its unresponsive nodes outnumber its
+    members.
+policy.confirmation_interval: The time between confirmations.
+policy.confirmations: How many discoveries in a row must omit a node before it is pruned.
 policy.drain:
-  - With V(etcd), V(external) and V(rabbitmq), whether a running member may be removed. O(policy.prune_live) must allow
-    it too. The member first transfers any leadership. It is removed last, and only if the remaining members have a
-    quorum.
-  - With O(driver=redis_cluster), whether a running primary may fail over, or have its slots moved, so that it can be
-    removed.
+  - Whether a running member may hand over its leadership or slots, and then be removed. O(policy.prune_live) must allow
+    it too.
 policy.fence:
-  - Whether to keep a pruned live node out, even if its own code tries to reconnect. Before the node is disconnected,
-    its cookie is changed to one derived from the cluster's cookie and the node's name. Once the source lists the node
-    again, a run with this option lets it back in.
-  - It works only with O(driver=erlang), and not with a custom O(disconnect) call.
-  - A node with Horde is fenced only if you name it or set O(policy.prune_live), because both sides then run every
-    process.
+  - Whether to keep a pruned Erlang node out by changing its cookie, until the source lists it again. It does not work
+    with O(disconnect). A node with Horde also needs O(remove) or O(policy.prune_live).
 policy.handover_for:
-  - For O(driver=erlang). How long a running member stays linked after it has left the source, such as V(30m), so that
-    it can hand over its state. During that time it causes no warning, and does not affect the verdict.
-  - Former members that run apart from the listed nodes, as after a blue/green deploy, are linked to them.
-  - If it is not set, such former members are only reported. The option needs stored state (O(memory)).
+  - How long a running Erlang node stays linked after it has left the source, to hand over its state. The old nodes of a
+    blue/green deploy are linked to the new ones. It needs O(memory).
 policy.max_prune:
-  - The maximum number of members to prune at once. Give a count, or a percentage of the members in O(policy.scope),
-    which is rounded down to no less than 1. If more members are due for pruning, none is pruned. V(0) and V(0%) forbid
-    all prunes.
-  - Members pruned in the last 5 minutes by any run that shares the state directory (O(memory)) count towards the limit.
-  - The dead ID of a Redis node that has returned under a new ID, and is in sync again, does not count.
-policy.min_nodes:
-  - The minimum number of members that must remain after pruning. Every member counts, whether or not the source lists
-    it, unless other members report it as unreachable.
+  - The most members to prune in 5 minutes, as a count or a percentage of O(policy.scope). If more are due, none is
+    pruned. V(0) forbids all prunes.
+policy.min_nodes: How many members must remain, without those that the others report as unreachable.
 policy.min_tolerance:
-  - With V(etcd), V(external) and V(rabbitmq), how many voter failures the cluster must still tolerate after a running
-    member is removed. Even with 0, no removal may cost the cluster its quorum.
-  - A cluster that already tolerates fewer may lose a member if it then tolerates as many as before. So four voters may
-    shrink to three, because both tolerate one failure.
-  - With O(driver=redis_cluster), it also is the number of replicas that a primary must keep.
-policy.on_unreachable:
-  - What to do if the source lists a node as ready but the node is unreachable. V(warn) prints a warning. V(fail) fails
-    the task after all other work is done.
+  - How many voter failures the cluster must still tolerate after a running member is removed. A cluster that already
+    tolerates fewer may shrink if it loses no tolerance, as from four voters to three. With V(redis_cluster), it also is
+    the number of replicas that a primary must keep.
+policy.on_unreachable: Whether an unreachable ready node fails the task, after all other work.
 policy.protect:
-  - Patterns for the names of members that are never pruned, such as V(chat@10.0.0.*). Case and a trailing dot are
-    ignored. A pattern without C(@) also matches the host part of a name, or an inventory host. An unknown bare name
-    keeps all running members. A pattern that cannot match any valid name is an error.
-policy.prune: Whether to prune members that the source does not list. With V(false), runs only connect nodes.
+  - Patterns for members that are never pruned, such as V(chat@10.0.0.*) or a host's name.
+policy.prune: With V(false), runs only connect nodes.
 policy.prune_live:
-  - Whether live members may be pruned. If false, only members that the cluster reports as unreachable are pruned.
-  - If it is not set, live members may be pruned only if the driver can undo a disconnect.
-  - A guest, which the state has never seen listed, needs V(true). So does a node with Horde.
+  - Whether running members may be pruned. If it is not set, they may if the driver can undo that, except for nodes with
+    Horde and guests, which the state has never seen listed.
 policy.prune_unauthoritative:
-  - Whether to prune even if the strategy may miss running nodes. This applies to V(gossip).
-  - It also lets a schedule whose node list is written in its copy of the project remove a member that it has seen
-    running and that no list has had. A guest also needs O(policy.prune_live).
+  - Whether to prune although the source may miss running nodes, as V(gossip) may. It also lets a schedule with a
+    written list remove a running member that no list has had.
 policy.scope:
-  - Patterns for the names of members that may be pruned. They are case-sensitive and may use C(*), C(?) and C([...]).
-  - If it is not set, it covers all members of a cluster with a member table. In any other cluster it is
-    C(<node_basename>@*), for each discovered basename if C(config.node_basename_label) is set. If there is no basename,
-    nothing is pruned until you set a scope.
+  - Patterns for the members that may be pruned. If it is not set, it is C(<node_basename>@*), or all members of a
+    member table. A mesh without a basename then has no prunes.
 policy.silent_is_dead:
-  - With O(driver=rabbitmq), whether an unresponsive member counts as dead when no other member is connected to it, even
-    though its host cannot confirm that it has stopped. A deleted virtual machine is a typical case.
+  - Whether an unresponsive member to which no other is connected counts as dead, although its host cannot confirm that,
+    as with a deleted virtual machine.
 """
 
 
 class ModuleDocFragment:
     # Keep the annotations: the sanity test yamllint expects a literal in each plain assignment.
     DOCUMENTATION: str = refer_to_options(TOPOLOGY_SPEC.keys() - DISCOVERY_SPEC.keys())
-    TOPOLOGY: str = describe_options(_TOPOLOGY)  # for the module membership
+    TOPOLOGY: str = describe_options(TOPOLOGY_TEXTS, USUAL_PAGE)  # for the module membership

@@ -199,7 +199,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 debug_log:
-  description: See RV(selfheal.cluster.membership#module:debug_log).
+  description: See RV(selfheal.cluster.membership_info#module:debug_log).
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str
@@ -241,7 +241,7 @@ operations:
   elements: str
   sample: [record, hand_over]
 findings:
-  description: See RV(selfheal.cluster.membership#module:findings).
+  description: See RV(selfheal.cluster.membership_info#module:findings).
   returned: always
   type: list
   elements: dict

@@ -15,7 +15,7 @@ description:
     M(selfheal.cluster.membership). RV(verdict) is the health in one word, RV(plan) has the changes that would heal the
     cluster, and RV(ok_to_stop) says which members may restart.
   - Most plays need only five keys of the result. They are RV(verdict), RV(missing), RV(extra), RV(members) and
-    RV(findings).
+    RV(findings). This page also describes the keys that the two modules share.
   - It does not wait for confirming discoveries. A prune that M(selfheal.cluster.membership) would first confirm is
     reported with the reason C(unconfirmed).
 extends_documentation_fragment:
@@ -49,11 +49,6 @@ options:
     description: See O(selfheal.cluster.membership#module:full).
     type: bool
     default: false
-notes:
-  - The result also has these keys of M(selfheal.cluster.membership) - C(debug_log), C(desired), C(failed_on),
-    C(islands), C(keeps_table), C(memory), C(not_ready), C(overrides), C(picture), C(reasons),
-    C(refusal_causes), C(refused), C(removable), C(status), C(table), C(time), C(timings), C(unreachable_nodes),
-    C(verdict_reasons) and C(views).
 seealso:
   - module: selfheal.cluster.membership
   - module: selfheal.cluster.nodes_info
@@ -87,14 +82,18 @@ verdict:
   returned: always
   type: str
 missing:
-  description: The listed nodes that are not connected members. See RV(selfheal.cluster.membership#module:missing).
+  description:
+    - The listed nodes that are not connected members, without terminating ones. It is empty if the discovery failed.
+    - A connected member of a mesh responds, and is linked with all listed nodes in the largest island. A connected
+      member of a table runs, and needs no further step, such as a promotion.
   returned: always
   type: list
   elements: str
   sample: [chat@10.0.0.3]
   version_added: 2.0.0
 extra:
-  description: The members that the source does not list. See RV(selfheal.cluster.membership#module:extra).
+  description: The members in C(policy.scope) that the source does not list, including guests and protected members. It
+    is empty unless RV(status) is V(complete).
   returned: always
   type: list
   elements: str
@@ -106,42 +105,70 @@ members:
   type: list
   elements: str
 findings:
-  description: See RV(selfheal.cluster.membership#module:findings).
-  returned: always
-  type: list
-  elements: dict
-converged:
-  description: See RV(selfheal.cluster.membership#module:converged).
-  returned: always
-  type: bool
-changes:
-  description: The last 20 changes of the past 30 days by runs that share the state directory (O(memory)), oldest first.
+  description:
+    - The problems that the run found, as data. Nodes that have the same problem share one entry.
+    - Test the code and the nodes. The wording of the other keys may change in any release.
+    - The R(troubleshooting guide,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each code.
   returned: always
   type: list
   elements: dict
   contains:
-    time:
-      description: When the run ended, in UTC.
+    code:
+      description: The kind of problem. For a refused step, it is the reason in RV(refused).
       type: str
-    run:
-      description: The process ID and host of the run.
-      type: str
-    event:
-      description: V(joined), V(rejoined), V(added), V(left) or V(came_back), see M(selfheal.cluster.membership).
-      type: str
-    node:
-      description: The name of the node.
-      type: str
-    reason:
-      description: A human-readable explanation.
-      type: str
+      sample: login_failed
+    nodes:
+      description: The nodes that have the problem. Empty if it concerns the whole topology.
+      type: list
+      elements: str
+      sample: [chat@10.0.0.9]
     observer:
-      description: The member on which the call was made.
+      description: The member that saw the problem or made the step, or null for the host that runs the module.
       type: str
+      sample: chat@10.0.0.1
+    action:
+      description: V(connect) or V(prune) if the finding is about a step, or else null.
+      type: str
+      sample: connect
     operation:
-      description: The operation on the member table, such as V(promote), or V(none) for a cluster whose membership
-        consists of links.
+      description: The operation on the member table of a step that did not finish, such as V(promote), or else null.
       type: str
+      sample: promote
+    evidence:
+      description: What was observed.
+      type: list
+      elements: str
+      sample: ["cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"]
+    cause:
+      description: What is wrong. Empty if the code and the evidence say it all.
+      type: str
+      sample: the node's certificate is not valid yet
+    remedy:
+      description: What to do. Empty if nothing is known, or if the cause includes the advice.
+      type: str
+      sample: check that driver_config.cookie or cookie_file matches the node's cookie. If other nodes accept it,
+        correct the cookie on the node
+    fatal:
+      description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
+      type: bool
+      sample: false
+    message:
+      description: The finding in one line, as in the module's warnings.
+      type: str
+      sample: "chat@10.0.0.9 could not be queried: cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"
+converged:
+  description:
+    - Whether no action is outstanding or refused, and no other membership problem was found. In a cluster with a member
+      table, it is not enough that all links exist.
+  returned: always
+  type: bool
+  sample: true
+changes:
+  description: The last 20 entries of RV(history) in which a run changed the cluster. Their C(event) is V(joined),
+    V(rejoined), V(added), V(left) or V(came_back).
+  returned: always
+  type: list
+  elements: dict
   sample:
     - time: "2026-11-22T14:03:07Z"
       run: 4711@control
@@ -152,13 +179,63 @@ changes:
       operation: null
 history:
   description:
-    - Like RV(changes), but also with the changes that no run has made, and with failures, up to 300 events. See
-      RV(selfheal.cluster.membership#module:events[].event) for the types.
-    - The key C(by) is V(schedule) or V(person) if such a run has caused the event, and otherwise V(none).
+    - The changes and failures of the past 30 days in the state (O(memory)), oldest first, up to 300 events.
+    - The C(events) of M(selfheal.cluster.membership) have the same form. There, a node appears at most once for each
+      type, and a change that the run undid is omitted. A loop reports a failed connect or a refusal only when it
+      begins.
   returned: always
   type: list
   version_added: 1.1.0
   elements: dict
+  contains:
+    event:
+      description:
+        - V(joined) - a desired node was linked into the largest island. With C(duration), it has all its links.
+        - V(rejoined) - a member had to leave and rejoin, to repair its links. C(reason) gives the cause.
+        - V(added) - a node was added to the member list and has not started yet.
+        - V(left) - a node was pruned, and no member lists it any more.
+        - V(held) - a step for this node did harm, and is now held. C(reason) says what was lost.
+        - V(came_back) - a node that had left earlier reappeared and was pruned again.
+        - V(connect_failed) - a node could not be connected and still lacks a link.
+        - V(connect_refused) - a node was not connected, because that is unsafe or has to wait.
+        - V(prune_refused) - the policy prevented the removal of a node.
+        - V(verdict_changed) - RV(verdict) differs from the previous run's verdict. Without stored state, it is compared
+          with the verdict at the start of this run.
+        - V(member_joined) and V(member_left) - the members differ from the stored ones, whoever has changed them.
+        - V(member_failed) and V(member_recovered) - the cluster still lists a member that is down, or the member runs
+          again.
+        - V(run_failed) and V(run_recovered) - runs have begun to fail, or succeed again.
+        - V(trouble_began) and V(trouble_ended) - a problem has lasted for about three minutes, or is over.
+        - V(events_dropped) - the hook C(on_event) will not get some events.
+        - The following types occur only in the result of a loop (C(duration)).
+        - V(lost) and V(back) - a listed node stopped responding, or responds again.
+        - V(round_failed) and V(recovered) - a run was aborted, or succeeded after an aborted run.
+        - V(watch) - the watch on the source was lost or restored.
+        - V(memory) - the stored state (O(memory)) became unusable or usable again.
+      type: str
+    node:
+      description: The name of the node. It is V(none) if the event concerns the whole topology.
+      type: str
+    reason:
+      description: The reason code from RV(refused) for V(prune_refused), that code and its explanation for
+        V(connect_refused), the last error for V(connect_failed), and otherwise a human-readable explanation.
+      type: str
+    observer:
+      description: The member on which the call was made, V(none) if there was no call.
+      type: str
+    operation:
+      description: The operation of the step that caused the event, as in RV(plan), or V(none).
+      type: str
+    time:
+      description: When it happened, in UTC. In C(events), only with C(duration) or an C(id).
+      type: str
+    by:
+      description: V(schedule) or V(person) if such a run has caused the event, and otherwise V(none). In C(events),
+        only with an C(id).
+      type: str
+    run:
+      description: The process ID and host of the run. Not in C(events).
+      type: str
   sample:
     - time: "2026-11-22T14:03:07Z"
       run: 4711@control
@@ -222,8 +299,13 @@ story:
             matches the node's cookie. If other nodes accept it, correct the cookie on the node"
           good: false
 plan:
-  description: The actions that would reconcile the cluster, including the refused ones. For C(operation) see
-    RV(selfheal.cluster.membership#module:steps[].operation).
+  description:
+    - The actions that would reconcile the cluster, including the refused ones.
+    - C(operation) is the change of the member table, or V(none) in a mesh. With etcd it is V(add_learner), V(promote),
+      V(update_peer_url) or V(remove). With RabbitMQ it is V(join), V(add_replica) or V(forget). With Redis Cluster it
+      is V(meet), V(add_slots), V(replicate), V(migrate_slots), V(finish_migration), V(failover), V(drain) or V(forget).
+    - A step V(add_learner) is V(pending) once the learner is in the member list. Until the learner starts, RV(refused)
+      contains V(promote) with the reason V(awaiting_start).
   returned: always
   type: list
   elements: dict
@@ -233,6 +315,266 @@ plan:
       observer: chat@10.0.0.1
       node: chat@10.0.0.3
       reason: island
+debug_log:
+  description: The last 5,000 lines of the debug log, which shows what was discovered, what each member reported, each
+    decision with its reason, and each call with its duration. Secrets are masked.
+  returned: with C(-vvv) or more, also on failure
+  type: list
+  elements: str
+  sample:
+    - "2026-11-22T14:03:07.412Z chat: discovery is complete and lists 3 nodes"
+status:
+  description: The status of the discovery, V(complete), V(partial) or V(failed).
+  returned: always
+  type: str
+  sample: complete
+reasons:
+  description:
+    - Why RV(status) is not V(complete), and any problems that prevent the verdict V(whole) even if all links exist.
+  returned: always
+  type: list
+  elements: str
+  sample: []
+desired:
+  description: The names of the nodes that should be in the cluster.
+  returned: always
+  type: list
+  elements: str
+  sample: [chat@10.0.0.1, chat@10.0.0.2]
+not_ready:
+  description: The nodes of RV(desired) that are left out of connects because the source lists them as not ready. It is
+    empty if C(config.include_not_ready) is true.
+  returned: always
+  type: list
+  elements: str
+  sample: [chat@10.0.0.3]
+views:
+  description: The peers that each member lists, keyed by member name. With more than 50 members, only the views that do
+    not list all other members are returned, unless O(full=true).
+  returned: always
+  type: dict
+  sample:
+    chat@10.0.0.1: [chat@10.0.0.2]
+    chat@10.0.0.2: [chat@10.0.0.1]
+islands:
+  description: The member names in each island. An island is a group of members with no link to any other group, so more
+    than one island means that the cluster is split.
+  returned: always
+  type: list
+  elements: list
+  sample:
+    - [chat@10.0.0.1, chat@10.0.0.2]
+removable:
+  description: The refused members and the guests that a run would remove if its option C(remove) named them. A member
+    that has an ID is given by that ID.
+  returned: always
+  type: list
+  elements: str
+  sample: [chat@10.0.0.4]
+overrides:
+  description:
+    - How a person can override the refusals that need more than a name (see RV(removable)), for one run. The quorum
+      and a doubtful discovery have no override.
+    - C(variables) is the JSON text of the extra variables for the playbook C(converge). C(gives_up) names the data
+      that such a run loses, and C(risks) the checks that it skips. C(action), C(nodes) and C(reason) identify the step.
+  returned: always
+  type: list
+  elements: dict
+  sample:
+    - action: prune
+      reason: last_copy
+      nodes: [rabbit@mq3]
+      gives_up: [queue://mail]
+      risks: []
+      variables: '{"converge_remove": ["rabbit@mq3"], "converge_policy_override": {"accept_loss": ["queue://mail"]}}'
+refusal_causes:
+  description: The explanations of RV(refused). Nodes that are refused for the same cause share one entry.
+  returned: always
+  type: list
+  elements: dict
+  sample:
+    - action: prune
+      reason: prune_off
+      nodes: [chat@10.0.0.5]
+      detail: policy.prune is false
+refused:
+  description: The actions that are needed but were not allowed, each with a reason code. The guide
+    R(Troubleshooting,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains the codes, and
+    RV(refusal_causes) has the details. For C(operation) see RV(plan).
+  returned: always
+  type: list
+  elements: dict
+  sample:
+    - node: chat@10.0.0.5
+      action: prune
+      operation: null
+      reason: max_prune
+keeps_table:
+  description: Whether the cluster keeps a member table, as etcd and RabbitMQ do, instead of links. It is V(false) if
+    the run ended before it made a plan.
+  returned: always
+  type: bool
+  sample: false
+unreachable_nodes:
+  description: The reason why each unreachable node did not respond, keyed by node name.
+  returned: always
+  type: dict
+  sample:
+    chat@10.0.0.9: "cannot connect to epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
+verdict_reasons:
+  description: Every value of RV(verdict) that applies, in the order given there.
+  returned: always
+  type: list
+  elements: str
+  sample: [whole]
+failed_on:
+  description: The values of O(fail_on) that matched and made the task fail.
+  returned: when O(fail_on) made the task fail
+  type: list
+  elements: str
+  sample: [split]
+memory:
+  description: A summary of the state that is stored for this topology (O(memory)).
+  returned: always
+  type: dict
+  contains:
+    location:
+      description: The directory or ConfigMap that holds the topology's state, or V(none) if no state is stored.
+      type: str
+    folder:
+      description: The same as RV(memory.location) if that is a directory, and otherwise V(none).
+      type: str
+    lasts:
+      description: Whether later runs will find the state. It is V(false) if the state ends with a job's container.
+      type: bool
+    scheduled:
+      description: When a scheduled run last used the state, in UTC, or V(none). In Kubernetes it may lag by 5 minutes.
+      type: str
+    schedule_version:
+      description:
+        - The collection's version in the last scheduled run, or an empty string if that run could not read it.
+        - It is V(none) if there was no such run.
+      type: str
+    missing:
+      description: The time since which each member has been missing from the source, keyed by member name.
+      type: dict
+    paused:
+      description: A description of the current pause, or V(none) if the topology is not paused.
+      type: str
+    holds:
+      description:
+        - The steps that did harm, and that runs refuse with the reason C(held).
+        - Each has the keys C(action), C(operation), C(nodes), C(since), C(until) and C(detail). C(until) is V(none) if
+          only C(clear_holds) ends the hold.
+      type: list
+      elements: dict
+    changed:
+      description: When a run last changed the cluster, in UTC, or V(none) if unknown.
+      type: str
+    superseded:
+      description:
+        - V(none), unless another copy of the project has used a newer node list.
+        - The keys are C(by) (that copy), C(is_older) (whether git shows that this run's list is older) and C(running)
+          (the running members that this run's list omits, or V(none) if the cluster could not be read).
+      type: dict
+  sample:
+    location: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
+    folder: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
+    lasts: true
+    scheduled:
+    schedule_version:
+    missing:
+      chat@10.0.0.4: "2026-11-22T14:03:07Z"
+    paused:
+    holds: []
+    changed: "2026-11-22T13:50:00Z"
+    superseded:
+picture:
+  description: A text diagram of the cluster's links or member table, as a list of lines.
+  returned: always
+  type: list
+  elements: str
+  sample:
+    - "chat: 2 desired, 2 members, 1 island"
+    - ""
+    - "  chat@10.0.0.1    ●"
+    - "  chat@10.0.0.2  ●"
+table:
+  description:
+    - The cluster's own member list, or V(none) for a cluster whose membership consists of links.
+    - The manual's pages on etcd, Redis Cluster and your own systems describe the keys that only they use.
+  returned: always
+  type: dict
+  contains:
+    system:
+      description: The name of the system, such as V(etcd) or V(RabbitMQ).
+      type: str
+    leader:
+      description: The name of the leader, or V(none) if there is no leader.
+      type: str
+    quorum:
+      description: How many votes a change needs, or V(none) if the system has no votes.
+      type: int
+    tolerance:
+      description: How many more members can fail before the cluster or its replicated data stops working. Settings and
+        the placement of replicas can lower it. A negative value means that quorum is lost.
+      type: int
+    members:
+      description: All members. A value that is unknown, or that the system does not have, is V(none).
+      type: list
+      elements: dict
+      contains:
+        name:
+          description: The name used in plans, steps and events. While the source lists the member, this is its name in
+            the source.
+          type: str
+        display_name:
+          description: The member's own name, which is the same whether or not the source lists it.
+          type: str
+        id:
+          description: The member ID that the system assigned.
+          type: str
+        state:
+          description: V(runs) if the member responds, V(silent) if it does not, V(dead) if a majority of voters cannot
+            reach it either, or V(unstarted) if it was added but has never run.
+          type: str
+        role:
+          description: V(leader), V(voter), V(learner) or V(non_voter). V(member) if all are equal, as in RabbitMQ.
+            V(primary) or V(replica) in Redis Cluster. V(leader) or V(replica) in a system without votes.
+          type: str
+        voter:
+          description: Whether the member votes. It is false for a learner. In Redis Cluster, primaries with slots vote.
+          type: bool
+        version:
+          description: The version of the server.
+          type: str
+        holds:
+          description: How many C(queues) and C(streams) have a replica on a running member of RabbitMQ, or how many
+            C(slots) and C(keys) a running member of Redis Cluster has.
+          type: dict
+        start:
+          description: The environment variables with which to start a member that was added but has never run.
+            Otherwise empty.
+          type: dict
+  sample:
+    system: etcd
+    leader: 10.0.0.1
+    quorum: 1
+    tolerance: 0
+    members:
+      - {name: 10.0.0.1, display_name: kv1, id: 8e9e05c52164694d, state: runs, role: leader, voter: true}
+time:
+  description: When the cluster was read, in UTC.
+  returned: always
+  type: str
+  sample: "2026-11-22T14:03:07Z"
+timings:
+  description: The duration of each phase of the run, in seconds.
+  returned: always
+  type: dict
+  sample:
+    discover: 0.01
+    observe: 0.02
 """
 
 from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused-import

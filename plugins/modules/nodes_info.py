@@ -12,7 +12,18 @@ author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
   - Lists the nodes that should be in a cluster, and reports whether the list is complete.
-  - Give the name in O(topology), or set O(strategy) and O(config). This page describes O(config) for all plugins.
+  - Give the name in O(topology), or set O(strategy) and O(config). This page describes O(config) for all strategies.
+    Those for DNS and Kubernetes are introduced in O(selfheal.cluster.membership#module:strategy).
+  - V(static) uses the list in O(config.nodes), which is fixed for the whole run.
+  - V(inventory) reads the Ansible inventories in O(config.sources) with C(ansible-inventory), again for every poll and
+    without their cache. A source that cannot be parsed makes the discovery fail. A warning from an inventory plugin, or
+    a host without an address, makes it partial.
+  - V(command) runs O(config.argv) for every poll, and reads a list of nodes from its output.
+  - V(local_epmd) queries the Erlang port mapper (epmd) on the local host for its registered nodes. V(erlang_hosts)
+    queries epmd on each host in a C(.hosts.erlang) file.
+  - V(gossip) listens for libcluster heartbeats. It may miss a node that is running, so it never prunes unless the
+    policy sets C(prune_unauthoritative).
+  - V(rancher) queries Rancher's metadata service for the containers of the service in which the module runs.
   - If the source cannot be read, the task fails. It never returns an empty list instead.
 requirements:
   - The Python library dnspython for the DNS strategies, or kubernetes for the Kubernetes API, on the host that runs the
@@ -68,7 +79,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 debug_log:
-  description: See RV(selfheal.cluster.membership#module:debug_log).
+  description: See RV(selfheal.cluster.membership_info#module:debug_log).
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str

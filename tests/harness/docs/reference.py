@@ -7,6 +7,7 @@ import ast
 import re
 import textwrap
 from collections.abc import Iterator, Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +16,8 @@ import yaml
 from tests.harness.paths import ROOT
 
 PLUGINS = ROOT / "plugins"
-_SHARED_KEYS = "The result also has these keys of M(selfheal.cluster.membership)"
+_LINK = r".*See RV\(selfheal\.cluster\.(\w+)#module:(\w+)\)\."
+_SHARED_KEYS = r"The result also has these keys of M\(selfheal\.cluster\.(\w+)\)"
 
 
 def documentation(file: Path) -> dict[str, str]:
@@ -32,16 +34,23 @@ def documentation(file: Path) -> dict[str, str]:
 
 
 def return_values(file: Path) -> dict[str, Any]:
-    """Return a plugin's RETURN block, with the entries of the module ``membership`` for the keys that refer to it."""
-    parts = {part: yaml.safe_load(text) for part, text in documentation(file).items() if part != "EXAMPLES"}
-    returned: dict[str, Any] = parts.get("RETURN") or {}
-    link = "See RV(selfheal.cluster.membership#module:{})."
-    keys = [key for key, entry in returned.items() if entry["description"] == link.format(key)]
-    shared = return_values(PLUGINS / "modules/membership.py") if keys else {}
-    for key in keys:
-        assert all(returned[key].get(part) == shared[key].get(part) for part in ("returned", "type", "elements")), key
-    notes = " ".join(note for note in parts["DOCUMENTATION"].get("notes", ()) if note.startswith(_SHARED_KEYS))
-    return returned | {key: shared[key] for key in (*keys, *re.findall(r"\bC\((\w+)\)", notes))}
+    """Return a plugin's RETURN block, completed with the entries of other modules to which it refers."""
+    returned = dict(_own_return_values(file))
+    for key, entry in returned.items():
+        if link := re.fullmatch(_LINK, str(entry["description"]), re.DOTALL):
+            shared = _own_return_values(PLUGINS / f"modules/{link[1]}.py")[link[2]]
+            assert all(entry.get(part) == shared.get(part) for part in ("returned", "type", "elements")), key
+            returned[key] = shared | entry | {"contains": shared.get("contains", {}) | entry.get("contains", {})}
+    for note in yaml.safe_load(documentation(file)["DOCUMENTATION"]).get("notes", ()):
+        if link := re.match(_SHARED_KEYS, note):
+            shared = _own_return_values(PLUGINS / f"modules/{link[1]}.py")
+            returned |= {key: shared[key] for key in re.findall(r"\bC\((\w+)\)", note)}
+    return returned
+
+
+@cache
+def _own_return_values(file: Path) -> dict[str, Any]:
+    return yaml.safe_load(documentation(file).get("RETURN", "")) or {}
 
 
 def result_keys(file: Path) -> set[str]:
@@ -59,7 +68,10 @@ def result_keys(file: Path) -> set[str]:
 def _paths(entries: Mapping[str, Any], prefix: str = "") -> Iterator[str]:
     for name, entry in entries.items():
         yield prefix + name
-        yield from _paths(entry.get("contains", {}), f"{prefix}{name}.")
+        if contains := entry.get("contains"):
+            yield from _paths(contains, f"{prefix}{name}.")
+        elif entry.get("elements") == "dict":  # the sample shows the keys
+            yield from (f"{prefix}{name}.{key}" for sample in entry.get("sample", ()) for key in sample)
 
 
 def _yaml(file: Path) -> dict[str, Any]:

@@ -19,7 +19,6 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.cli import Cli
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
     parse_hosts_text as hosts_of,
 )
@@ -35,7 +34,7 @@ from tests.harness.ansible.background import STATUS_EVENTS
 from tests.harness.ansible.command import Ansible
 from tests.harness.docs import checks
 from tests.harness.docs.code_blocks import GUIDES, PAGES, SHELL, Block, all_blocks, blocks
-from tests.harness.docs.option_tables import CELLS, TABLE, declared_options, with_current_tables
+from tests.harness.docs.option_tables import TABLE, with_current_tables
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
 from tests.harness.report.results import finding, member, result, table_result
@@ -364,9 +363,8 @@ def test_sections_that_messages_name_exist() -> None:
     assert not [(title, page) for title, page in named if f"\n{title}\n--" not in (ROOT / page).read_text()]
 
 
-def test_manual_lists_the_options_that_each_strategy_and_driver_accepts() -> None:
-    names = (*drivers.NAMES, *strategies.NAMES)
+def test_manual_lists_the_options_that_each_driver_accepts() -> None:
+    names = (*drivers.NAMES, "policy")
     pages = {page.name: page.read_text() for page in PAGES}
     assert not [name for name, text in pages.items() if with_current_tables(text) != text], "run: make tables"
     assert sorted(TABLE.findall("".join(pages.values()))) == sorted(names)
-    assert set(CELLS) <= {key for name in names for one in declared_options(name) for key in (one, f"{name}.{one}")}

@@ -22,13 +22,9 @@ def _name(file: Path) -> str:
 
 
 LONGEST_PAGES = {
-    "module membership": 1800,
-    "module nodes_info": 900,
+    **{f"module {name}": 900 for name in ("membership", "membership_info", "nodes_info")},
+    **{f"module {name}": 500 for name in ("maintenance", "membership_pause", "external_check", "state_copy")},
     "lookup nodes": 500,
-    **{
-        f"module {name}": 500
-        for name in ("membership_info", "maintenance", "membership_pause", "external_check", "state_copy")
-    },
 }
 """How many lines ``ansible-doc`` may print on a terminal of 80 columns."""
 
