@@ -10,6 +10,7 @@ there is no package index here.
 import re
 import subprocess
 from collections.abc import Callable, Iterable
+from itertools import dropwhile
 from pathlib import Path
 
 from ansible.parsing.vault import VaultLib, VaultSecret
@@ -85,6 +86,10 @@ class Reader:
                 self._commands += playbook_commands([block])
                 return self.run(for_test_network(block.text), fails=is_refused)
         raise AssertionError("the page has no further command")
+
+    def skip_to(self, words: str) -> None:
+        """Skip the blocks before the first one that has these words."""
+        self._blocks = dropwhile(lambda block: words not in block, self._blocks)
 
     def follow_chat_section(self) -> None:
         """Install the manual's chat hook, and assert that the hook and all earlier commands work together."""

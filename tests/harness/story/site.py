@@ -64,7 +64,8 @@ class Site:
     def __init__(self, directory: Path, machines: list[SshMachine], chat: Receiver, receiver: Receiver) -> None:
         self.directory, self.machines, self.chat, self.receiver = directory, machines, chat, receiver
         self.keys = machines[0].root.parent
-        self.files = {name: for_test_network(text) for name, text in files(PAGE).items()}
+        shown = files(block for block in PAGE if "inventories/" not in block)  # the stages are another project
+        self.files = {name: for_test_network(text) for name, text in shown.items()}
         for line, name in re.findall(r"^echo '(.*)' >> (\S+)$", "".join(one.text for one in PAGE), re.MULTILINE):
             self.files[name] += f"{line}\n"
         self.files["hooks/chat.yml"] += _TASKS % (list(DELEGATED), receiver.url)

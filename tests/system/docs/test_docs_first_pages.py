@@ -17,6 +17,7 @@ import pytest
 
 from tests.harness import amqp
 from tests.harness.ansible.command import Ansible
+from tests.harness.dns.nameserver import nameserver
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.docs.reader import USER, Reader
 from tests.harness.erlang.rabbitmq import commands_directory, plugins_directory
@@ -49,8 +50,8 @@ def net(controller: Booted) -> Iterator[Routed]:
 
 @pytest.fixture
 def without_systemd(tmp_path: Path) -> Iterator[tuple[Machine, Routed]]:
-    """Yield a controller that needs no container, and the three hosts on its router."""
-    with routed(3) as network, machine(Ansible(tmp_path), seconds=600) as host:
+    """Yield a controller that needs no container, and the four hosts on its router."""
+    with routed(4) as network, machine(Ansible(tmp_path), seconds=600) as host:
         host.install_as_documented()
         yield host, network
 
@@ -76,9 +77,8 @@ def _assert_pause_reaches_the_schedule(reader: Reader, controller: Booted, topol
     reader.run(f"{pause} -e for=0")
 
 
-def _assert_page_ends_by_uninstalling(reader: Reader, controller: Booted) -> None:
+def _assert_next_command_uninstalls(reader: Reader, controller: Booted) -> None:
     reader.follow_to_command()
-    assert reader.is_done
     assert controller.ok("find", "/etc", "/var/lib", "-name", "*heal*", "!", "-path", "*/systemd/timers/*") == ""
 
 
@@ -103,7 +103,8 @@ def _application_page(
         for host in hosts:
             host.run("sh", "-c", f"echo 'exec {chat} \"$@\"' >/etc/chat")
             host.systemctl("start")
-        reader = Reader(guide("start_application"), controller.run, home / "machines")
+        become = {"ANSIBLE_BECOME_METHOD": "su"} if isinstance(controller, Machine) else {}
+        reader = Reader(guide("start_application"), controller.run, home / "machines", **become)
         reader.write_secret("inventory/group_vars/chat/vault.yml", "chat_cookie", COOKIE)
         for host in hosts:
             _wait_for_peers(host, [])
@@ -112,16 +113,62 @@ def _application_page(
         yield reader, hosts
 
 
+def _restart_with_long_name(host: SshMachine, cookie: str) -> None:
+    settings = f"RELEASE_DISTRIBUTION=name RELEASE_NODE=chat@{host.address} RELEASE_COOKIE={cookie}"
+    host.systemctl("stop")
+    host.run("sed", "-i", f"s/RELEASE_COOKIE={COOKIE}/{settings}/", "/etc/service", "/etc/chat")
+    host.systemctl("start")
+
+
+def _follow_stages(reader: Reader, controller: Machine, hosts: Sequence[SshMachine]) -> None:
+    """Follow "Staging and production" with two hosts for each stage, and with cron in place of the loops."""
+    loop = files(guide("start_application"))["app.schedule.yml"]
+    reader.write("app.schedule.yml", loop.replace("schedule_loop: true\n", "").replace("systemd", "cron"))
+    reader.skip_to("inventories/")
+    stages = {"staging": ("chat.staging.example.net", hosts[:2]), "production": ("chat.example.net", hosts[2:])}
+    for stage, (_name, pair) in stages.items():
+        cookie = f"THECOOKIEOF{stage.upper()}"
+        listed = "".join(f"{host.name} ansible_host={host.address}\n" for host in pair)
+        reader.write(f"inventories/{stage}/hosts.ini", f"[chat]\n{listed}")
+        reader.write_secret(f"inventories/{stage}/group_vars/chat/vault.yml", "chat_cookie", cookie)
+        for host in pair:
+            _restart_with_long_name(host, cookie)
+    for host in hosts:
+        wait_until(partial(_output, host, "epmd -names | grep chat"), TIMEOUT, f"the node on {host.name}")
+    controller.run("rm", "-f", "/etc/resolv.conf")  # it may be a link
+    controller.write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
+
+    records = {name: [pair[0].address] for name, pair in stages.values()}
+    with nameserver(records, address="127.0.0.1", port=53, zones=("example.net",)) as dns:
+        assert not OUR_WARNING.search(reader.follow_to_command())  # both schedules
+        paused = reader.follow_to_command()
+        assert re.findall(r"heal-(staging|production)", paused) == ["staging"]
+        assert reader.is_done
+        for stage, (name, pair) in stages.items():
+            dns.set_addresses(name, [host.address for host in pair])
+            output = reader.run(f"/etc/selfheal/heal-{stage}/run; cat /var/lib/selfheal/heal-{stage}/output")
+            assert ("paused" in output) == (stage == "staging"), output
+    assert _peers(hosts[0]) == "[]"
+    assert _peers(hosts[2]) == f'[:"chat@{hosts[3].address}"]'
+
+
 @pytest.mark.long
-@pytest.mark.runs("start_application.rst", "ini", "app.cluster.yml", "yml selfheal.cluster.converge", "TOPOLOGY")
-def test_application_page_connects_the_nodes(without_systemd: tuple[Machine, Routed], tmp_path: Path) -> None:
-    with _application_page(*without_systemd, tmp_path) as (_reader, (first, second, third)):
-        _wait_for_peers(third, [first, second])
+@pytest.mark.runs(
+    "start_application.rst", "ini", "app.cluster.yml", "yml selfheal.cluster.converge", "TOPOLOGY", "inventories/"
+)
+def test_application_page_connects_the_nodes_and_heals_each_stage(
+    without_systemd: tuple[Machine, Routed], tmp_path: Path
+) -> None:
+    controller, net = without_systemd
+    with _application_page(controller, net, tmp_path) as (reader, hosts):
+        _wait_for_peers(hosts[2], hosts[:2])
+        _follow_stages(reader, controller, hosts)
 
 
 @pytest.mark.extended
 @pytest.mark.booted
-@pytest.mark.runs("start_application.rst", "ini", "yaml+jinja", "text", "ansible-playbook")
+@pytest.mark.runs("start_application.rst", "ini", "text", "app.schedule.yml", "restart_app.yml", "hooks/chat.yml")
+@pytest.mark.runs("start_application.rst", "-i app.cluster.yml", "add -K", "sed -i", "on_event", "schedule_state")
 def test_application_page_leads_to_a_loop_that_connects_the_nodes(
     controller: Booted, net: Routed, tmp_path: Path
 ) -> None:
@@ -139,7 +186,7 @@ def test_application_page_leads_to_a_loop_that_connects_the_nodes(
 
         reader.follow_chat_section()
         assert "chatroom: whole: " in reader.follow_to_command()  # check
-        _assert_page_ends_by_uninstalling(reader, controller)
+        _assert_next_command_uninstalls(reader, controller)
         assert controller.exists("/dev/shm/of-another-process")
         assert _peers(first) == "[:chat@web2, :chat@web4]"
 
@@ -209,4 +256,5 @@ def test_rabbitmq_page_leads_to_a_schedule_and_a_replaced_broker(
 
         reader.follow_to_command()  # the new inventory for the schedule
         reader.follow_chat_section()
-        _assert_page_ends_by_uninstalling(reader, controller)
+        _assert_next_command_uninstalls(reader, controller)
+        assert reader.is_done
