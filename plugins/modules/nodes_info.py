@@ -23,7 +23,7 @@ description:
     queries epmd on each host in a C(.hosts.erlang) file.
   - V(gossip) listens for libcluster heartbeats. It may miss a node that is running, so it never prunes unless the
     policy sets C(prune_unauthoritative).
-  - V(rancher) queries Rancher's metadata service for the containers of the service in which the module runs.
+  - V(rancher) queries Rancher 1.x's metadata service for the containers of the service in which the module runs.
   - If the source cannot be read, the task fails. It never returns an empty list instead.
 requirements:
   - The Python library dnspython for the DNS strategies, or kubernetes for the Kubernetes API, on the host that runs the

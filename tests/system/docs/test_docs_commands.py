@@ -49,6 +49,7 @@ class PageFiles:
         text = (GUIDES / block.page if block.page.endswith(".rst") else ROOT / block.page).read_text()
         examples = [file.name for path in re.findall(r"docs/examples/\w+", text) for file in (ROOT / path).iterdir()]
         directories = [file.partition("/")[0] for file in on_page if file]
+        directories += re.findall(r"^ +> (\S+)/", text, re.MULTILINE)  # a command writes a file there
         self._files = {*on_page, *directories, *examples, "app.cluster.yml", "app.schedule.yml", "hosts", "inventory"}
 
     def has(self, file: str) -> bool:
