@@ -30,7 +30,7 @@ def test_every_documented_result_key_is_in_the_code(module):
     if module == "membership":
         keys.update(_keys_of_type(tuple[results.StoredEvent, results.VerdictEvent, results.PastEvent], "events."))
     else:
-        keys.update(["story"], _keys_of_type(results.NodeExplanation, "story."))
+        keys.update(["source", "story"], _keys_of_type(results.NodeExplanation, "story."))
     assert result_keys(PLUGINS / f"modules/{module}.py") - keys == set()
 
 
