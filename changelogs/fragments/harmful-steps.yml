@@ -4,6 +4,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 breaking_changes:
   - >-
+    maintenance, rolling - refuse to stop a RabbitMQ node whose file of definitions would overwrite the cluster's passwords, permissions,
+    policies or parameters, and a node that has a shared Mnesia table only in its memory. The refusal prints the remedy and the override.
+  - >-
     maintenance, rolling - refuse to stop a member of etcd or RabbitMQ that is stored under its pod's IP address. If your tasks keep the
     pods, name the members in ``rolling_will_return``. For etcd, ``driver_config.update_peer_urls`` allows the stop too.
   - >-

@@ -48,6 +48,7 @@ class EmbeddedDatabaseReport(NamedTuple):
     ``sole_copies``: ``(member, table)`` for each table of which a member in ``apart`` may have the only copy. None if
     that is not known.
     ``without_majority``: likewise for each table that takes no change until more of those members run.
+    ``only_in_memory``: the tables whose records would be lost if the reporting node stopped.
     """
 
     system: EmbeddedDatabase
@@ -59,6 +60,7 @@ class EmbeddedDatabaseReport(NamedTuple):
     is_local: bool = False
     sole_copies: frozenset[tuple[str, str]] | None = None
     without_majority: frozenset[tuple[str, str]] = frozenset()
+    only_in_memory: frozenset[str] = frozenset()
 
 
 class MemberEntry(NamedTuple):

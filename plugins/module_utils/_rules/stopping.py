@@ -222,6 +222,12 @@ class StopRules:
                     yield StopRisk.of(name, f"{fact}. {system.to_stop}", is_lasting=True, loses=(f"unchecked:{name}",))
                 else:
                     yield StopRisk.of(name, fact)
+                if tables := natural_sorted(report.only_in_memory):
+                    cause = (
+                        f"{name} has the only copy of {abbreviate_names(tables)}, in its memory. To keep the records, "
+                        "run mnesia:add_table_copy(Table, node(), ram_copies) on another member"
+                    )
+                    yield StopRisk.of(name, cause, loses=tuple(f"table:{one}" for one in tables))
 
     def _as_before_drain(self, group: ReplicaGroup, names: Set[str]) -> ReplicaGroup:
         """Count the running replicas as current if the drain of these members has already cost the group its majority.

@@ -37,7 +37,7 @@ class _NodeStates:
         self._result = result
         self._islands = {name: island for island in result.islands for name in island}
         self._main = frozenset(result.islands[0] if result.islands else ())
-        self._codes = {name: one.code for one in result.unreachable_findings for name in one.nodes}
+        self._causes = {name: one for one in result.unreachable_findings for name in one.nodes}
         self._kept = {
             row.node: _KEPT[row.reason] for row in result.plan or () if row.action == "keep" and row.reason in _KEPT
         }
@@ -54,7 +54,7 @@ class _NodeStates:
             since = result.memory["missing"].get(name)
             state = "linked" if name in self._islands else "down"
             return f"{state}, but not in the source{f' since {format_time(since)}' if since else ''}", WARN
-        if name in self._codes:
+        if name in self._causes:
             return self._describe_unreachable(name)
         if name not in result.views:
             return "linked, but not queried" if name in self._islands else "not queried", WARN
@@ -67,10 +67,13 @@ class _NodeStates:
         return (f"member, but not linked to {abbreviate_names(lacking)}", WARN) if lacking else ("member", GOOD)
 
     def _describe_unreachable(self, name: str) -> tuple[str, str]:
-        code, since = self._codes[name], self._since(name)
+        found, since = self._causes[name], self._since(name)
+        code = found.code
         cause = code.summary if isinstance(code, Code) and code.summary else "the node cannot be queried"
         if name in self._main:
             return f"linked to the members, but from here {cause}", WARN
+        if code in _STOPPED and found.cause:  # for example, the node runs under another name or on another port
+            return f"not found{since}: {found.cause}", BAD
         if code in _STOPPED:
             is_pod = name in self._result.data["source"]["pods"]
             return f"stopped{since}: {'check its pod' if is_pod else 'start it, or delete it from the source'}", BAD

@@ -307,6 +307,27 @@ def test_mnesia_partition_is_reported_until_the_advised_repair(tmp_path: Path, o
 
 
 @pytest.mark.long
+def test_node_with_the_only_records_in_its_memory_stops_only_after_the_advised_copy(tmp_path: Path) -> None:
+    def refused() -> dict[str, str]:
+        stops = run_once(topology([node.name for node in nodes], one.port), inspects=True)["ok_to_stop"]
+        return {name: stop["reasons"][0]["detail"] for name, stop in stops.items() if not stop["ok"]}
+
+    with beams(2) as nodes:
+        one, other = nodes
+        join(nodes)
+        start_mnesia(nodes, tmp_path)
+        share(one, other)
+        other.eval("{atomic, ok} = mnesia:create_table(carts, [])")
+        assert not refused()
+        other.eval("mnesia:dirty_write({carts, order, 1})")
+        assert list(refused()) == [other.name]
+        (advice,) = re.findall(r"run (mnesia:.*?) on another member", refused()[other.name])
+        assert one.eval(advice.replace("Table", "carts")) == "{atomic,ok}"
+        assert not refused()
+        other.kill()
+        assert one.eval("mnesia:dirty_read(carts, order)") == "[{carts,order,1}]"
+
+
 def test_advised_removal_from_mnesia_keeps_a_copy_of_the_table_that_it_deletes(tmp_path: Path) -> None:
     with beams(2) as nodes:
         one, other = nodes

@@ -12,11 +12,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.harness.amqp import client
 from tests.harness.erlang import rabbitmq
+from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, definitions_of
-from tests.harness.erlang.rabbitmq_runs import heal, refusals, text_of
+from tests.harness.erlang.rabbitmq_runs import heal, params, refusals, text_of
 
 pytestmark = pytest.mark.long
 
@@ -71,6 +73,12 @@ def export(node: Rabbit) -> str:
     return node.eval(f"lists:sort([{{K, erlang:phash2(lists:sort(V))}} || {categories}])")
 
 
+def stop_refusals(nodes: list[Rabbit]) -> str:
+    stops = str(run_once(parse_topology(params(nodes)), inspects=True)["ok_to_stop"])
+    assert "it is unknown" not in stops
+    return stops
+
+
 def join(nodes: list[Rabbit], memory: Path) -> str:
     """Run without options, check that the nodes are one cluster, and return the warnings."""
     result = heal(nodes, memory)
@@ -96,6 +104,7 @@ def test_join_does_not_import_old_definitions_over_those_of_the_cluster(rabbits:
             assert set(refusals(heal([first, new], tmp_path / "apart")).values()) == {"split"}
             new.eval("rabbit_definitions:maybe_load_definitions()")
         assert "file of definitions" not in join(nodes[:2], tmp_path)
+        assert "overwrites" not in stop_refusals(nodes[:2])
 
         for change in (*CHANGES, DELETE_RETIRED):
             assert first.eval(change, 60) in ("ok", "[ok,ok]", "{ok,0}"), change
@@ -110,6 +119,13 @@ def test_join_does_not_import_old_definitions_over_those_of_the_cluster(rabbits:
             assert [new.accepts_login(user, text) for text in ("old-secret", "new-secret")] == [False, True]
         assert export(first) == before
         assert new.eval("application:get_env(rabbit, load_definitions, none)") == settings["load_definitions"]
+
+        assert "password of app, password of batch, permissions of app in /, policy cap in /" in stop_refusals(nodes)
+        write(
+            tmp_path / "more.json",
+            json.loads(first.eval("{text, rabbit_json:encode(rabbit_definitions:all_definitions())}")),
+        )
+        assert "overwrites" not in stop_refusals(nodes)
 
 
 @pytest.mark.extended

@@ -182,11 +182,12 @@ def test_one_printed_command_removes_a_whole_shard(ansible: Ansible) -> None:
 def test_node_stops_only_after_its_backup(tmp_path: Path) -> None:
     with redis_cluster() as cluster:
         source, cli = cluster[3], server_program().replace("server", "cli")
-        source.configure(**{"repl-diskless-sync": "yes", "repl-diskless-sync-delay": 5})
+        source.configure(**{"repl-diskless-sync": "yes", "repl-diskless-sync-delay": 8})
         with subprocess.Popen([cli, "-h", source.address, "-p", str(source.port), "--rdb", tmp_path / "dump"]):
             wait_until(lambda: "state=wait" in str(source.call("INFO", "replication")), PATIENCE, "the backup")
-            with pytest.raises(RoundError, match="is sending a full copy"):
-                maintenance(cluster, source, True, wait=0)
+            for node in (source, *(one for one in cluster if one.id == source.primary_id)):
+                with pytest.raises(RoundError, match="is sending a full copy"):
+                    maintenance(cluster, node, True, wait=0)
             assert not maintenance(cluster, source, True).get("failed")
             source.kill()
         assert (tmp_path / "dump").read_bytes().startswith((b"REDIS", b"VALKEY"))

@@ -28,6 +28,7 @@ from ..common.beam.forms import (
     erlang_variable,
     eval_call,
     list_comprehension,
+    list_filter,
     try_catch,
 )
 from ..common.beam.table_systems import COUCHDB, MNESIA, RABBITMQ
@@ -88,27 +89,37 @@ _SIDE = erlang_if(
     EMPTY,
 )
 _TABLE = erlang_variable("Table")
-_CSTRUCT, _RAM_COPIES, _READS_FROM, _IS_LOCAL, _NEEDS_MAJORITY = (
+_CSTRUCT, _RAM_COPIES, _READS_FROM, _IS_LOCAL, _NEEDS_MAJORITY, _SIZE, _ACTIVE = (
     erlang_call("mnesia", "table_info", _TABLE, erlang_atom(item))
-    for item in ("cstruct", "ram_copies", "where_to_read", "local_content", "majority")
+    for item in ("cstruct", "ram_copies", "where_to_read", "local_content", "majority", "size", "active_replicas")
 )
-_TABLES = list_comprehension(
+_IS_A_NODE_APART = erlang_operator("=/=", erlang_operator("--", _OTHER_NODES, _SIDE), EMPTY)
+_HAS_ONE_OF_SEVERAL_NODES = erlang_operator(
+    "andalso",
+    erlang_operator("=/=", _OTHER_NODES, EMPTY),
+    erlang_operator("=:=", _ACTIVE, erlang_list(erlang_call("erlang", "node"))),
+)
+_ALL_TABLES = erlang_operator(
+    "--", erlang_call("mnesia", "system_info", erlang_atom("tables")), erlang_list(erlang_atom("schema"))
+)
+_TABLES_AT_RISK = list_comprehension(
     _TABLE,
-    erlang_operator(
-        "--", erlang_call("mnesia", "system_info", erlang_atom("tables")), erlang_list(erlang_atom("schema"))
-    ),
+    list_filter("Table", _ALL_TABLES, erlang_operator("orelse", _IS_A_NODE_APART, _HAS_ONE_OF_SEVERAL_NODES)),
     erlang_tuple(
-        _TABLE, erlang_call("mnesia_lib", "cs_to_nodes", _CSTRUCT), _RAM_COPIES, _READS_FROM, _IS_LOCAL, _NEEDS_MAJORITY
+        _TABLE,
+        erlang_call("mnesia_lib", "cs_to_nodes", _CSTRUCT),
+        _RAM_COPIES,
+        _READS_FROM,
+        _IS_LOCAL,
+        _SIZE,
+        _NEEDS_MAJORITY,
     ),
-)
-_TABLES_IF_A_NODE_IS_APART = erlang_if(
-    erlang_operator("=:=", erlang_operator("--", _OTHER_NODES, _SIDE), EMPTY), EMPTY, _TABLES
 )
 _SCHEMA = erlang_tuple(
     erlang_atom(_MNESIA_SCHEMA),
     _OTHER_NODES,
     try_catch(_SIDE, EMPTY),
-    try_catch(_TABLES_IF_A_NODE_IS_APART, erlang_atom(_UNKNOWN)),
+    try_catch(_TABLES_AT_RISK, erlang_atom(_UNKNOWN)),
 )
 _MNESIA = try_catch(_SCHEMA, erlang_atom(_NO_TABLE))
 _COUCHDB_OR_MNESIA = erlang_if(
@@ -149,6 +160,7 @@ def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
             is_local=not others,
             sole_copies=None if answer[3] == _UNKNOWN else frozenset(_find_sole_copies(answer[3], side)),
             without_majority=frozenset(() if answer[3] == _UNKNOWN else _find_lost_majorities(answer[3], side)),
+            only_in_memory=frozenset(() if answer[3] == _UNKNOWN else _find_tables_only_in_memory(answer[3], side)),
         )
     if isinstance(answer, tuple) and len(answer) == 2 and answer[0] == _COUCHDB_NODES:
         # The list is empty until the server has loaded it.
@@ -161,9 +173,9 @@ def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
 
 def _find_sole_copies(tables: Any, running: frozenset[str]) -> Iterator[tuple[str, str]]:
     """Yield ``(node, table)`` for each copy of a Mnesia table on a stopped node that no running node replaces."""
-    if not isinstance(tables, list) or not all(isinstance(row, tuple) and len(row) == 6 for row in tables):
+    if not isinstance(tables, list) or not all(isinstance(row, tuple) and len(row) == 7 for row in tables):
         raise UnreachableError("the node's list of Mnesia tables is malformed")
-    for table, copies, ram_copies, reads_from, is_local, _needs_majority in tables:
+    for table, copies, ram_copies, reads_from, is_local, *_others in tables:
         holders = parse_node_names(copies, "the nodes of a Mnesia table")
         on_disk = holders - parse_node_names(ram_copies, "the nodes of a Mnesia table")
         # A running node does not load its copy while a stopped node may have a newer one.
@@ -179,3 +191,11 @@ def _find_lost_majorities(tables: Any, running: frozenset[str]) -> Iterator[tupl
         holders = parse_node_names(copies, "the nodes of a Mnesia table")
         if needs_majority == "true" and 2 * len(holders & running) <= len(holders):
             yield from ((node, str(table)) for node in holders - running)
+
+
+def _find_tables_only_in_memory(tables: Any, running: frozenset[str]) -> Iterator[str]:
+    """Yield each shared table whose records are only in this node's memory. The size is the local copy's."""
+    for table, copies, ram_copies, _reads_from, is_local, size, _needs_majority in tables:
+        holders, in_memory = (parse_node_names(one, "the nodes of a Mnesia table") for one in (copies, ram_copies))
+        if holders == in_memory and len(holders & running) == 1 and is_local != "true" and size not in (0, "undefined"):
+            yield str(table)

@@ -998,6 +998,27 @@ Scripts, repairs := Repairs}) -> lists:usort([lists:flatten(Problem) || Source <
 F@check_script(Source, Repairs)]) end, F@main(Script@inputs)
 """)
 
+NEXT_IMPORT = _link(r"""
+F@file_entries F@files_at F@read_files F@has_password F@qualified F@canonical
+
+F@has_same_password = fun (User, #{<<"password_hash">> := Hash}) -> base64:encode(internal_user:get_password_hash(User))
+=:= Hash; (User, Entry) -> F@has_password(User, maps:get(<<"password">>, Entry, <<>>)) orelse
+internal_user:get_password_hash(User) =:= <<>> end, F@compare = fun (_, [], _, _, _) -> []; (Kind, Entries, List, Key,
+Fields) -> Live = maps:from_list([{{proplists:get_value(Key, One), proplists:get_value(vhost, One)}, One} || One <-
+List()]), [{<<Kind/binary, (F@qualified(Name, VHost))/binary>>, [] =:= [Field || Field <- Fields, {ok, Value} <-
+[maps:find(F@canonical(Field), Entry)], F@canonical(Value) =/= F@canonical(proplists:get_value(Field, Found))]} ||
+#{<<"vhost">> := VHost} = Entry <- Entries, {ok, Name} <- [maps:find(F@canonical(Key), Entry)], {ok, Found} <-
+[maps:find({Name, VHost}, Live)]] end, F@main = fun (#{}) -> Source = application:get_env(rabbit, definitions, []),
+Entries = case is_list(Source) andalso lists:member({skip_if_unchanged, true}, Source) of true -> F@file_entries([]);
+false -> F@file_entries(F@read_files()) end, [{<<"password of ", Name/binary>>, F@has_same_password(User, Entry)} ||
+#{<<"name">> := Name} = Entry <- Entries(users), {ok, User} <- [rabbit_auth_backend_internal:lookup_user(Name)]] ++
+F@compare(<<"permissions of ">>, Entries(permissions), fun() -> rabbit_auth_backend_internal:list_permissions() end,
+user, [configure, write, read]) ++ F@compare(<<"policy ">>, Entries(policies), fun() -> rabbit_policy:list() end, name,
+[pattern, definition, priority, 'apply-to']) ++ lists:append([F@compare(<<Component/binary, " ">>, [Entry], fun() ->
+rabbit_runtime_parameters:list_component(Component) end, name, [value]) || #{<<"component">> := Component} = Entry <-
+Entries(parameters)]) end, F@main(Script@inputs)
+""")
+
 NODE_STATUS = _link(r"""
 F@members F@connected_members F@suspended_nodes F@preferred_nodes F@node_cleanup F@free_bytes F@can_drain
 F@node_settings F@has_db_cluster

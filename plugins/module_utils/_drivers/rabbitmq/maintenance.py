@@ -17,6 +17,7 @@ from ..._model.observation import Observation
 from ..._model.readiness import FORCE, ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
 from ..common.beam.members import BeamMembers
+from .boot_imports import read_import_risks
 from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
 from .messages import START_MIRRORS, sync_advice
 from .replies import RabbitNodeStatus, ReplicaProblem, parse_replica_problems
@@ -64,7 +65,7 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Repl
     groups = tuple(group for group in groups if group.name not in deleted)
     unsynchronised = {one.queue for one in costs if one.problem in ("unsynchronised", "mirror_down")}
     classic = [group for group in groups if group.is_optional and group.name not in unsynchronised]
-    risks = tuple(_describe_stop_costs(costs))
+    risks = (*_describe_stop_costs(costs), *await read_import_risks(members, statuses))
     for name in statuses:
         risks += (*find_stop_risks(name, statuses), *find_dropped_messages(name, statuses, classic))
     joint_risks = partial(_find_joint_risks, statuses, groups)

@@ -40,17 +40,25 @@ def build_maintenance_readiness(table: MemberTable) -> ReplicationState:
         risk for name in sorted(owners) for find in (_primary_risks, _replica_risks) for risk in find(layout, name)
     ]
     replicas = [name for owner in owners for name in running.intersection(layout.replicas_of_primary(owner))]
-    senders = [name for name, server in layout.servers.items() if server.report.sends_full_copy]
     return ReplicationState(
         groups,
         active=owners,
         problem=problem,
         problem_reason=Reason.CHANGING if describe_open_slots(layout) else Reason.NO_ANSWER,
         lag_causes={name: describe_link_fault(layout, name) for name in replicas},
-        risks=(*risks, *_misdirection_risks(layout), *map(risk_of_running_copy, senders)),
+        risks=(*risks, *_misdirection_risks(layout), *_running_copy_risks(layout)),
         start_risks=tuple(risk for name in layout.slot_counts_by_primary for risk in _start_risks(layout, name)),
         joint_risks=partial(_joint_risks, layout, owners),
     )
+
+
+def _running_copy_risks(layout: Layout) -> Iterator[StopRisk]:
+    """Yield a risk for each node that sends a full copy, and for its primary, whose failover would end the copy too."""
+    for name in (
+        name for name in layout.members if name in layout.servers and layout.servers[name].report.sends_full_copy
+    ):
+        risk = risk_of_running_copy(name)
+        yield from (replace(risk, nodes=(one,)) for one in (name, layout.members[name].primary) if one)
 
 
 def _start_risks(layout: Layout, primary: str) -> Iterator[StopRisk]:

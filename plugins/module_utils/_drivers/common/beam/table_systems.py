@@ -49,7 +49,8 @@ MNESIA = EmbeddedDatabase(
     to_add=(
         f"A node must give up its own tables to join, so first {_COPY} on it. Then run mnesia:stop(), "
         "mnesia:delete_schema([node()]), mnesia:start() and mnesia:change_config(extra_db_nodes, [Member]) on it. "
-        "To keep it joined after a restart, run mnesia:change_table_copy_type(schema, node(), disc_copies) too"
+        "To keep it joined after a restart, run mnesia:change_table_copy_type(schema, node(), disc_copies) too. "
+        "It holds no data until you run mnesia:add_table_copy(Table, node(), Type) on it for each table"
     ),
     to_forget="[mnesia:del_table_copy(schema, Node) || Node <- [{nodes}]]",
 )

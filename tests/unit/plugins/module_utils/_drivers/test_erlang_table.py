@@ -90,19 +90,43 @@ def test_stopped_mnesia_node_holds_a_sole_copy_unless_a_running_node_replaces_it
     def nodes(letters):
         return [Atom(f"{one}@x") for one in letters]
 
-    row = (Atom("orders"), nodes(copies), nodes(in_memory), Atom(reads_from), Atom(is_local), Atom("false"))
+    row = (Atom("orders"), nodes(copies), nodes(in_memory), Atom(reads_from), Atom(is_local), 0, Atom("false"))
     report = parse_table_report((Atom("mnesia"), nodes("bc"), nodes("a"), [row]))
     assert (report.sole_copies, report.without_majority) == ({(node, "orders") for node in nodes(holders)}, set())
 
 
+@pytest.mark.parametrize(
+    ("copies", "in_memory", "is_local", "size", "is_lost"),
+    [
+        ("a", "a", "false", 1, True),
+        ("ac", "ac", "false", 1, True),
+        ("ab", "ab", "false", 1, False),
+        ("a", "", "false", 1, False),
+        ("a", "a", "true", 1, False),
+        ("a", "a", "false", 0, False),
+    ],
+)
+def test_records_are_lost_with_the_only_running_copy_in_memory(copies, in_memory, is_local, size, is_lost) -> None:
+    row = (
+        Atom("t"),
+        *(list(map(Atom, one)) for one in (copies, in_memory)),
+        Atom("a"),
+        Atom(is_local),
+        size,
+        Atom("false"),
+    )
+    report = parse_table_report((Atom("mnesia"), list(map(Atom, "bc")), list(map(Atom, "ab")), [row]))
+    assert bool(report.only_in_memory) == is_lost
+
+
 @pytest.mark.parametrize(("copies", "blocking"), [("abc", ""), ("abcd", "cd"), ("ac", "c")])
 def test_table_lacks_its_majority_unless_most_of_its_holders_run(copies, blocking) -> None:
-    row = (Atom("t"), list(map(Atom, copies)), [], Atom("a"), Atom("false"), Atom("true"))
+    row = (Atom("t"), list(map(Atom, copies)), [], Atom("a"), Atom("false"), 0, Atom("true"))
     report = parse_table_report((Atom("mnesia"), list(map(Atom, "bcd")), list(map(Atom, "ab")), [row]))
     assert report.without_majority == {(node, "t") for node in blocking}
 
 
-@pytest.mark.parametrize("tables", [1, [1], [(Atom("t"), [], [], Atom("a@x"))], [(Atom("t"), [], [], 1, 2, 3, 4)]])
+@pytest.mark.parametrize("tables", [1, [1], [(Atom("t"), [], [], Atom("a@x"))], [(Atom("t"), [], [], 1, 2, 3, 4, 5)]])
 def test_malformed_list_of_mnesia_tables_is_an_error(tables) -> None:
     with pytest.raises(UnreachableError):
         parse_table_report((Atom("mnesia"), [Atom("b@x")], [Atom("a@x")], tables))

@@ -94,6 +94,7 @@ def server(number, **fields):
         pytest.param({1: SAVES, 4: {**rewrite("ok", "scheduled", aof_enabled="0"), **SAVES}}, 1, "", id="BGREWRITEAOF"),
         pytest.param({1: SAVES, 4: SAVES}, 1, "", id="both save"),
         pytest.param({4: {"info": {"slave0": "ip=a,state=wait_bgsave"}}}, 4, None, id="it sends a full copy"),
+        pytest.param({4: {"info": {"slave0": "ip=a,state=send_bulk"}}}, 1, None, id="its replica sends one"),
         pytest.param({1: {"info": {"slave0": "ip=a,state=online"}}}, 1, "", id="it only streams"),
         pytest.param({4: SAVES}, 1, "", id="only the heir saves"),
         pytest.param({1: log("no"), 4: SAVES}, 1, "persistence:4", id="the heir has only snapshots"),

@@ -10,6 +10,7 @@ from itertools import product
 from typing import Any
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import MNESIA
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
@@ -382,6 +383,12 @@ def test_refused_stop_prints_the_variables_that_accept_its_loss(loses: tuple[str
     accepted = json.loads(*shlex.split(obstacle.cause.partition(" -e ")[2]))["converge_policy_override"]["accept_loss"]
     assert accepted == ["logs:*", *entries]
     assert not decider_for(HEALTHY, Policy(accept_loss=tuple(accepted)), risks=risks).may_stop("a").obstacles
+
+
+def test_mnesia_node_stops_with_the_only_records_of_a_table_only_if_that_is_accepted() -> None:
+    report = EmbeddedDatabaseReport(MNESIA, only_in_memory=frozenset({"carts"}))
+    seen = with_view(FULL_MESH, "a", table=report)
+    assert [reasons(rules(seen, accept_loss=one)) for one in ((), ("table:carts",))] == [{"a": ["last_copy"]}, {}]
 
 
 def test_one_command_accepts_all_doubts_about_a_member_and_the_same_about_the_others() -> None:

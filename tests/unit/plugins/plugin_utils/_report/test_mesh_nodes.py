@@ -48,6 +48,10 @@ def test_heading_identifies_the_cluster_and_each_node_has_its_host():
         (result(["abc"], missing=["ac"]), "member, but not linked to a"),
         (failing("not_running", **events("member_left")), f"stopped{SINCE}: start it, or delete it from the source"),
         (failing("port_closed", source={"pods": {"c": "chat-2"}}), "chat-2  stopped: check its pod"),
+        (
+            failing("not_running") | {"findings": [finding("not_running", {"c": "no reply"}, cause="it is called d")]},
+            "not found: it is called d",
+        ),
         (failing("connect_timeout"), "no answer: the connection timed out"),
         (failing("login_failed"), "not a member: the node rejected the login"),
         (failing("no_route", ["abc"]), "linked to the members, but from here there is no route to the host"),

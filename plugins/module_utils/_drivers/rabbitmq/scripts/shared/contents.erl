@@ -5,7 +5,7 @@
 %% Lists what a broker holds: its data and its definitions.
 -module(contents).
 -export([local_data/0, is_idle_quorum_queue/1, definitions/0, imported/1, fingerprints/1, definition/3, qualified/2,
-         default_users/0]).
+         default_users/0, canonical/1, has_password/2]).
 -import(boot_import, [file_entries/1, read_files/0]).
 -import(plugin_data, [plugin_data/1]).
 -import(queues, [all_queues/0, is_stream/1, is_quorum_queue/1, replica_nodes/1, queue_label/1, has_empty_log/1]).
