@@ -497,3 +497,10 @@ def test_advised_gap_outlasts_a_dns_cache(ttl):
     for now in range(gap, (runs + 1) * gap, gap):
         poller.record_poll(listed := answered(now, ttl, 1, 2, 3, 4), now)
     assert reason_for(5, listed, poller.absences, now) != "not_yet"
+
+
+@pytest.mark.parametrize(("counts_time", "seconds"), [(True, 50), (False, 0)])
+def test_poll_adds_to_the_absence_only_if_its_time_counts(counts_time, seconds):
+    absences = after((0, 1, 2, 3, 4, 5), (10, 1, 2, 3, 4))
+    absences.record_poll(discovered(1, 2, 3, 4), 60, counts_time)
+    assert absences.build_absence_evidence(60).seconds_absent(name(5)) == seconds

@@ -19,6 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.named_re
     describe_bad_name,
     explain_kept_members,
     find_members,
+    find_members_of_pod,
     find_removable_members,
 )
 
@@ -102,3 +103,12 @@ def test_member_is_removable_if_it_only_waits_for_a_planned_step(step):
 
 def test_no_second_plan_is_made_if_no_removal_is_refused():
     assert find_removable_members(Plan((pruned("a"),)), TABLE, Policy(), pytest.fail) == []
+
+
+@pytest.mark.parametrize(
+    ("given", "listed", "members"),
+    [("kv-0", "bc", ["a"]), ("prod/kv-0", "abc", ["a", "b"]), ("test/kv-0", "", []), ("", "", [])],
+)
+def test_name_of_a_pod_means_its_former_member_before_its_present_one(given, listed, members):
+    discovery, pods = Discovery.complete(list(map(Node, listed))), {"id-a": "prod/kv-0", "c": "prod/kv-0"}
+    assert find_members_of_pod(given, discovery, TABLE, pods) == members

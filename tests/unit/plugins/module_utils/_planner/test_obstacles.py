@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which overrides are offered for a refused step. _reconcile/test_obstacles.py tries them on a simulated cluster."""
 
+from dataclasses import replace
+
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
@@ -202,6 +204,17 @@ def test_running_member_of_a_mesh_needs_its_name_and_the_switch():
     assert override.variables == {"converge_remove": ["x"], "converge_policy_override": {"prune_live": True}}
 
 
+@pytest.mark.parametrize("is_reversible", [False, True])
+def test_guest_has_an_override_only_if_its_name_is_not_enough(is_reversible):
+    def planner(policy):
+        kept = Action(KEEP, "y", Reason.PROTECTED)
+        return [needs_switch(policy), kept] if policy.remove else [Action(KEEP, "x", Reason.GUEST), kept]
+
+    tried, rules = [], replace(PAIRWISE, reversible=is_reversible)
+    _details, overrides = explain(lambda policy: tried.append(policy) or planner(policy), lettered("axy"), "a", rules)
+    assert ([one.nodes for one in overrides], len(tried) > 1) == (([], False) if is_reversible else ([("x",)], True))
+
+
 def test_unreachable_member_of_a_mesh_cannot_be_declared_dead():
     def planner(policy):
         return allow() if policy.silent_is_dead else refuse("no_answer" if policy.prune_live else "prune_live")
@@ -253,9 +266,9 @@ def test_override_of_a_superseded_list_names_the_members_that_it_would_remove():
 
 
 def test_minority_in_the_source_is_an_obstacle_to_the_removal_and_not_to_other_steps():
-    actions = refuse("min_nodes"), refuse("last_copy", kind=CONNECT), refuse("held", "y", CONNECT)
+    actions = refuse("min_nodes"), refuse("last_copy", kind=CONNECT, doubted=("q",)), refuse("held", "y", CONNECT)
     details, _overrides = explain(lambda _policy: actions, listed="ab")
-    assert ("too_few_desired" in details[0], details[1:]) == (True, ["why last_copy", "why held"])
+    assert ["too_few_desired" in one for one in details] == [True, False, False]
 
 
 def test_single_stopped_member_is_not_tried_again_as_a_group():
