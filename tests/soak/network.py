@@ -65,6 +65,9 @@ class Network:
     def are_connected(self, one: str, other: str) -> bool:
         return self.blocked.isdisjoint({(one, other), (other, one)})
 
+    def can_either_connect(self, one: str, other: str) -> bool:
+        return not self.blocked >= {(one, other), (other, one)}
+
     def _drop(self, source: str, target: str, match: str = "") -> None:
         chain = ["add table ip soak", "add chain ip soak input { type filter hook input priority 0; }"]
         _nft(target, [*chain, f"add rule ip soak input ip saddr {address_of(source)} {match} drop"])

@@ -350,7 +350,9 @@ class Soak:
                 raise Violation(f"{server.name} no longer lists {missing}, which is listed and has its data")
 
     def _check_quorums(self, before: set[str]) -> None:
-        lost = _wait_until_none(lambda: before - self._quorums(self._voting_groups()))
+        # Two brokers have one link, which either end may open, so a cut in one direction need not part them.
+        one_way = self._system.driver == "rabbitmq"
+        lost = _wait_until_none(lambda: before - self._quorums(self._voting_groups(), one_way))
         if lost:
             groups = {server.name: groups for server, groups in self._voting_groups().items()}
             raise Violation(f"the run took away the quorum of {sorted(lost)}: {groups}")
@@ -375,11 +377,11 @@ class Soak:
         found = {server: self._system.voting_groups(server) for server in self._servers.values() if server.is_up}
         return {server: groups for server, groups in found.items() if groups}
 
-    def _quorums(self, groups_by_server: dict[Server, VotingGroups]) -> set[str]:
-        """Return the groups in which some voter is connected to a majority."""
-        found = set()
+    def _quorums(self, groups_by_server: dict[Server, VotingGroups], one_way: bool = False) -> set[str]:
+        """Return the groups in which some voter is connected to a majority, with ``one_way`` in either direction."""
+        found, are_linked = set(), self._network.can_either_connect if one_way else self._network.are_connected
         for server, groups in groups_by_server.items():
-            peers = {one.address for one in groups_by_server if self._network.are_connected(one.name, server.name)}
+            peers = {one.address for one in groups_by_server if are_linked(one.name, server.name)}
             found |= {name for name, voters in groups.items() if 2 * len(voters & peers) > len(voters)}
         return found
 

@@ -27,6 +27,7 @@ class Action(NamedTuple):
     ``operation``: the operation on the member table, if the cluster has one.
     ``is_replaced``: the prune removes a dead member whose node is a member again, so ``max_prune`` does not count it.
     ``is_draining``: the refused prune concerns a running member whose delay is not over, so nothing is wrong yet.
+    ``is_scale_down``: a limit refuses that prune, and a generated list has dropped the member. No person has to act.
     ``finding``: a refusal's ``detail`` as data, if it has evidence that differs between nodes with the same cause.
     ``doubted``: the entries of ``policy.accept_loss`` that would lift a refusal.
     """
@@ -42,6 +43,7 @@ class Action(NamedTuple):
     is_replaced: bool = False
     finding: Finding | None = None
     is_draining: bool = False
+    is_scale_down: bool = False
     doubted: tuple[str, ...] = ()
 
     @property

@@ -145,7 +145,9 @@ def mark_if_draining(
     drain = _LONGEST_DRAIN if action.reason == Reason.MAX_PRUNE else 0.0
     if absent >= max(drain, policy.absent_for_live):
         return action
-    return action._replace(is_draining=True, detail=action.detail if action.reason == Reason.NOT_YET else _DRAINING)
+    if action.reason != Reason.NOT_YET and discovery.may_generate(action.node):
+        return action._replace(is_draining=True, is_scale_down=True, detail=_DRAINING)
+    return action._replace(is_draining=True)
 
 
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:

@@ -205,8 +205,8 @@ class EventCollector:
         omitted = self._yet_to_respond.union(self._added, self.booting)
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             step = action._replace(observer=None)
-            if action.is_draining and action.reason != Reason.NOT_YET:
-                continue  # the node usually stops by itself, so no person has to act
+            if action.is_scale_down:
+                continue
             if action.refused == PRUNE:
                 yield build_event("prune_refused", action.node, action.reason.value, step)
             elif action.reason != Reason.NO_PATH and action.node not in omitted:

@@ -152,3 +152,8 @@
   original: continue
   mutated: break
   reason: A schedule without a record is compared under one name only.
+- file: _state/rules/nodes.py
+  function: record_unlisted
+  original: 'if listed - current and is_superseded(state, reading.own_list):'
+  mutated: 'if True and is_superseded(state, reading.own_list):'
+  reason: Without such nodes, the branch adds nothing. The check saves comparing the lists.

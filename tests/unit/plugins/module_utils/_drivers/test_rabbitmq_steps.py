@@ -368,7 +368,7 @@ def test_change_without_a_reply_has_an_unknown_outcome() -> None:
 
 
 def read_readiness(views: Views, reply: Any) -> ReplicationState:
-    members = Mock(call_member=AsyncMock(side_effect=[reply]))
+    members = Mock(call_member=AsyncMock(side_effect=[reply, *([] for _view in views)]))  # then each has no files
     return asyncio.run(maintenance.read_readiness(members, planned(views).observation))
 
 

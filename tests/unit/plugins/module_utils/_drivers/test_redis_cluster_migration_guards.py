@@ -54,7 +54,9 @@ class Pair:
     def _run(self, method, slots):
         servers = {node.name: node.as_server() for node in (self.source, self.target)}
         members = {node.name: ShardMember(slots=as_set(node.slots)) for node in (self.source, self.target)}
-        layout = Layout(members=members, servers=servers, accept_eviction=self.accept_eviction)
+        layout = Layout(
+            members=members, servers=servers, accept_eviction=self.accept_eviction, accept_loss=("maxmemory:*",)
+        )
         source = MigrationEndpoint(server=servers["source"], connection=self.source)
         target = MigrationEndpoint(server=servers["target"], connection=self.target, replicas=self.replicas)
         return virtual_time.run(method(source, target, as_set(slots), layout))

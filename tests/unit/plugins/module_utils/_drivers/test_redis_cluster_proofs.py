@@ -89,6 +89,7 @@ def server(number, **fields):
         pytest.param({1: SAVES, 4: rewrite("err", "in_progress")}, 1, None, id="another attempt is awaited"),
         pytest.param({1: SAVES, 4: rewrite("err")}, 1, "", id="a later rewrite failed, and the file is whole"),
         pytest.param({1: SAVES, 4: rewrite("ok", "in_progress")}, 1, None, id="a rewrite is awaited"),
+        pytest.param({1: SAVES, 4: rewrite("ok", "scheduled")}, 1, None, id="a rewrite is scheduled"),
         pytest.param({1: saves(""), 4: rewrite("err", "scheduled")}, 1, "", id="the primary has no file either"),
         pytest.param({1: saves(""), 4: rewrite("ok", "scheduled")}, 1, "", id="no file is awaited"),
         pytest.param({1: SAVES, 4: {**rewrite("ok", "scheduled", aof_enabled="0"), **SAVES}}, 1, "", id="BGREWRITEAOF"),
@@ -236,6 +237,12 @@ def test_change_without_proof_needs_its_own_name(changes, unlisted, expected, st
     refused = planned(nodes, listed, {"accept_loss": OTHER_KINDS}, min_primaries=fewest)
     assert (step in refused, "data" in dict(refused)) == (not expected, bool(expected))
     assert step in planned(nodes, listed, {"accept_loss": entries(expected)}, min_primaries=fewest)
+
+
+def test_planned_failover_waits_for_the_first_rewrite_of_the_heir():
+    changes = {1: SAVES, 4: rewrite("ok", "in_progress")}
+    nodes = {n: Fake(**{**vars(one), **changes.get(n, {})}) for n, one in healthy().items()}
+    assert planned(nodes, [2, 3, 4, 5, 6]) == [("changing", 1)]
 
 
 @pytest.mark.parametrize(

@@ -379,6 +379,8 @@ def test_slots_of_a_dead_primary_are_offered_for_loss_only_if_no_running_node_ma
     observation = replace(observation, member_table=table)
     refusal = rules.why_member_may_not_be_removed(name(1), observation)
     assert (advice in refusal.cause, refusal.doubted) == (True, ("slots:0-5460",) * is_offered)
+    accepted = replace(rules, accept_loss=("slots:*",)).why_member_may_not_be_removed(name(1), observation)
+    assert accepted is None or accepted.code != "last_copy"
 
 
 def test_replicas_depend_on_their_primary():

@@ -327,10 +327,15 @@ def test_refusal_of_max_prune_mentions_earlier_prunes_only_if_there_are_any():
     assert ["in the last 5 minutes" in detail for detail in details] == [False, True]
 
 
-def test_no_approval_is_advised_for_nodes_that_may_still_stop_by_themselves():
-    waits = (replace(WITH_STATE, missing={"x": seconds}) for seconds in (0.0, 9999.0))
-    details = [removals("ab", lettered("abx"), absence, max_prune="0")["x"].detail for absence in waits]
-    assert ["converge_remove" in detail for detail in details] == [False, True]
+@pytest.mark.parametrize(
+    ("is_generated", "absent", "limit", "is_scale_down"),
+    [(True, 0.0, "0", True), (True, 9999.0, "0", False), (False, 0.0, "0", False), (True, 0.0, "1", False)],
+)
+def test_no_approval_is_advised_while_a_scale_down_may_end_by_itself(is_generated, absent, limit, is_scale_down):
+    discovery, absence = replace(listing("ab"), is_generated=is_generated), replace(WITH_STATE, missing={"x": absent})
+    policy = replace(ANY_NAME, max_prune=limit, absent_from_generated=300.0)
+    (refusal,) = plan(discovery, lettered("abx"), policy, PAIRWISE, absence=absence).refusals
+    assert (refusal.is_scale_down, "nothing needs to be done" in refusal.detail) == (is_scale_down, is_scale_down)
 
 
 @pytest.mark.parametrize(
@@ -373,3 +378,23 @@ def test_node_with_a_fragile_library_leaves_only_on_request(policy, reason):
     seen = replace(seen, views={**seen.views, name(9): replace(seen.views[name(9)], fragile="Horde")})
     found = plan(discovered(1, 2), seen, replace(AT_ONCE, **policy), PAIRWISE)
     assert (bool(found.prunes), prune_refusals(found)) == (not reason, {reason} - {None})
+
+
+@pytest.mark.parametrize(
+    ("absence", "has_state"), [({}, True), ({"clock": None}, False), ({"no_timers": "it ends with the job"}, False)]
+)
+def test_advice_on_a_guest_depends_on_whether_a_state_could_have_seen_it_listed(absence, has_state):
+    evidence = replace(WITH_STATE, **absence)
+    (guest,) = plan(
+        listing("ab"), lettered("abx"), replace(ANY_NAME, prune_live=None), PAIRWISE, absence=evidence, guests={"x"}
+    ).actions[-1:]
+    assert (guest.reason, "A run without a state" not in guest.detail) == ("guest", has_state)
+
+
+@pytest.mark.parametrize(("seen", "is_kept"), [(lettered("abx"), True), (table("ab", dead="x"), False)])
+def test_name_removes_a_member_whose_pod_still_runs_only_from_a_table(seen, is_kept):
+    discovery = replace(listing("ab"), still_running=frozenset("x"))
+    rules = SyncedRules(reversible=False) if seen.member_table else PAIRWISE
+    policy = replace(ANY_NAME, remove=(seen.member_key("x"),))
+    found = plan(discovery, seen, policy, rules, absence=WITH_STATE)
+    assert ("still_running" in prune_refusals(found)) == is_kept

@@ -603,3 +603,14 @@ def test_nodes_of_a_mesh_may_stop_together_only_if_the_others_stay_connected(
     observation: Observation, names: str, is_split: bool
 ) -> None:
     assert [one.code for one in rules(observation).may_stop(*names).obstacles] == ["split"] * is_split
+
+
+def test_member_can_never_stop_only_for_its_own_lasting_refusals() -> None:
+    risks = (
+        StopRisk.of("a", "a waits", Reason.CHANGING),
+        StopRisk.of("a", "a warns", is_lasting=True),
+        StopRisk.of("b", "b lasts", Reason.DRAIN, is_lasting=True),
+    )
+    assert list(map(decider_for(HEALTHY, risks=risks).why_member_can_never_stop, "ab")) == ["", "b lasts"]
+    unchecked = with_view(FULL_MESH, "a", table=EmbeddedDatabaseReport(MNESIA._replace(to_stop="Check it")))
+    assert "unchecked:a" in rules(unchecked).why_member_can_never_stop("a")
