@@ -23,6 +23,7 @@ class EmbeddedDatabase(NamedTuple):
     do not show the system's health, end a partition, and add a node to the system's member list.
     ``to_stop``: advice on stopping a member, if a stop can lose data although the member returns.
     ``to_forget``: the command that removes the stopped members ``{nodes}``, a list of quoted names.
+    ``to_copy``: how to keep the records that only one member has in its memory.
     """
 
     name: str
@@ -34,6 +35,7 @@ class EmbeddedDatabase(NamedTuple):
     to_add: str = ""
     to_stop: str = ""
     to_forget: str = ""
+    to_copy: str = ""
 
 
 class EmbeddedDatabaseReport(NamedTuple):

@@ -223,10 +223,7 @@ class StopRules:
                 else:
                     yield StopRisk.of(name, fact)
                 if tables := natural_sorted(report.only_in_memory):
-                    cause = (
-                        f"{name} has the only copy of {abbreviate_names(tables)}, in its memory. To keep the records, "
-                        "run mnesia:add_table_copy(Table, node(), ram_copies) on another member"
-                    )
+                    cause = f"{name} has the only copy of {abbreviate_names(tables)}, in its memory. {system.to_copy}"
                     yield StopRisk.of(name, cause, loses=tuple(f"table:{one}" for one in tables))
 
     def _as_before_drain(self, group: ReplicaGroup, names: Set[str]) -> ReplicaGroup:

@@ -52,6 +52,7 @@ MNESIA = EmbeddedDatabase(
         "To keep it joined after a restart, run mnesia:change_table_copy_type(schema, node(), disc_copies) too. "
         "It holds no data until you run mnesia:add_table_copy(Table, node(), Type) on it for each table"
     ),
+    to_copy="To keep the records, run mnesia:add_table_copy(Table, node(), ram_copies) on another member",
     to_forget="[mnesia:del_table_copy(schema, Node) || Node <- [{nodes}]]",
 )
 COUCHDB = EmbeddedDatabase(
