@@ -187,9 +187,10 @@ def check_stop_deletes_messages_only_if_that_is_accepted(nodes: list[Rabbit], me
         for queue in ("scratch", "replies", "mixed", "kept"):
             shop.publish(queue, b"1", is_persistent=queue != "mixed")
         shop.subscribe("session")
-        wait_for_stop_answer(nodes, first, *["last_copy"] * (4 + first.drops_messages_for_stopped_queues()))
+        losses = [f"queue://{queue}" for queue in ("scratch", "replies", "session", "mixed")]
+        wait_until(lambda: all(one in wait_for_stop_answer(nodes, first, "last_copy") for one in losses), 60, "all")
         refused = maintain(nodes, first, memory, True, wait=0)
-        assert (refused["changed"], "add transient://mixed to" in refused["msg"]) == (False, True), refused
+        assert (refused["changed"], '"transient://mixed"' in refused["msg"]) == (False, True), refused
         own = ["queue://scratch", "queue://mixed", "queue://kept"]
         removal = heal(nodes[1:], memory, check=True, policy={**LIVE, "accept_loss": own})
         assert (refusals(removal), "queue://session" in text_of(removal)) == ({first.name: "last_copy"}, True)

@@ -4,6 +4,7 @@
 """Installations from git checkouts, and what runs by hand say about the schedule, on real Erlang nodes."""
 
 import json
+import re
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -37,6 +38,10 @@ def refuse(schedule: Scheduler, checkout: Checkout) -> str:
     return run.text
 
 
+WHOLE = "chat:? whole"
+"""The row of the table, or the only line of a run without news."""
+
+
 def scheduled_run(schedule: Scheduler) -> str:
     schedule.host.run(RUN)
     return " ".join(schedule.host.read(OUTPUT).split())
@@ -50,18 +55,18 @@ def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_me
         for listed in (nodes[:3], nodes, nodes[:3], nodes):
             laptop.commit(listing(listed)).push()
             assert WARNING not in install(schedule, origin.clone(depth=1), schedule_trial=False).output
-            assert "chat whole" in scheduled_run(schedule)
+            assert re.search(WHOLE, scheduled_run(schedule))
             assert is_whole(listed)
 
         retried = origin.clone(depth=1, commit=first)
         error = refuse(schedule, retried)
         assert f"git shows that this one is older. It omits running members: {nodes[3].name}." in error
         assert "-e schedule_make_current=true, which confirms their removal" in error
-        assert "chat whole" in scheduled_run(schedule), "the previous schedule is still installed"
+        assert re.search(WHOLE, scheduled_run(schedule)), "the previous schedule is still installed"
         assert is_whole(nodes)
 
         assert changed(install(schedule, retried, schedule_make_current="true")) == 3
-        assert "chat whole" in scheduled_run(schedule)
+        assert re.search(WHOLE, scheduled_run(schedule))
         assert is_whole(nodes[:3])
         again = install(schedule, retried)
         assert (changed(again), WARNING in again.output) == (0, False)
@@ -71,13 +76,13 @@ def test_list_without_git_becomes_current_once_it_omits_no_running_member(tmp_pa
     origin = Origin(tmp_path)
     with scheduler(tmp_path, **OPTIONS) as schedule, beams(3) as nodes:
         install(schedule, origin.clone().write(listing(nodes)), schedule_trial=False)
-        assert "chat whole" in scheduled_run(schedule)
+        assert re.search(WHOLE, scheduled_run(schedule))
         shorter = origin.clone().write(listing(nodes[:2]))
         assert f"It omits running members: {nodes[2].name}." in refuse(schedule, shorter)
         nodes[2].kill()
         run = install(schedule, shorter)
         assert (changed(run), WARNING in run.output, "behind" in run.text) == (3, False, False)
-        assert "chat whole" in scheduled_run(schedule)
+        assert re.search(WHOLE, scheduled_run(schedule))
 
 
 @pytest.mark.extended
@@ -95,7 +100,7 @@ def test_job_in_a_new_container_removes_a_node_of_a_generated_list_or_fails_with
 
         for listed in (nodes[:2], nodes):
             install(schedule, merge(listed))
-            assert "chat whole" in scheduled_run(schedule)
+            assert re.search(WHOLE, scheduled_run(schedule))
         job = merge(nodes[:2])
         error = refuse(schedule, job)
         assert f"let it REMOVE {nodes[2].name}" in error
@@ -125,7 +130,7 @@ def test_runs_by_hand_report_a_failing_schedule_and_obey_a_pause_under_another_n
         assert "before-the-rotation" not in check
         assert by_hand("check").code == 2
         schedule.apply(schedule_secrets=OPTIONS["secrets"]).ok()
-        assert "chat whole" in scheduled_run(schedule)
+        assert re.search(WHOLE, scheduled_run(schedule))
         assert "the schedule" not in by_hand("check").ok().text
 
         by_hand("pause", "-e", "for=1h").ok()
@@ -140,7 +145,7 @@ def test_trial_announces_the_removal_of_a_replaced_node(tmp_path: Path) -> None:
     laptop = Origin(tmp_path).clone()
     with scheduler(tmp_path, **OPTIONS) as schedule, beams(4) as nodes:
         install(schedule, laptop.write(listing(nodes[:3])), schedule_trial=False)
-        assert "chat whole" in scheduled_run(schedule)
+        assert re.search(WHOLE, scheduled_run(schedule))
         trial = install(schedule, laptop.write(listing(nodes[1:]))).text
         assert f"converge will prune {nodes[0].name}" in trial
         assert "refused to" not in trial

@@ -914,20 +914,20 @@ Compared, case {Disconnected, F@own_members(), F@local_data(), Changed} of {ok, 
 F@forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() -> F@join_if_empty(Seed, false, Compared, Timeout) end);
 {ok, [_], _, _} -> not_empty; {ok, [_, _ | _], _, _} -> not_alone; {ok, _, _, _} -> no_members; {Error, _, _, _} ->
 Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end,
-F@with_same_name_and_tags = fun (Seed, Work, Timeout) -> Call = fun(Function, Arguments) -> rpc:call(Seed,
-rabbit_runtime_parameters, Function, Arguments, Timeout) end, Before = [{Key, Call(value_global, [Key])} || Key <-
-[cluster_name, cluster_tags]], try Work() after [case Value of {badrpc, _} -> ok; not_found -> Call(clear_global, [Key,
-<<"selfheal.cluster">>]); _ -> Call(set_global, [Key, Value, <<"selfheal.cluster">>]) end || {Key, Value} <- Before,
-Call(value_global, [Key]) =/= Value] end end, F@with_same_limits = fun (Work, Timeout) -> ReadDisk = fun() ->
-rpc:call(node(), rabbit_disk_monitor, get_disk_free_limit, [], Timeout) end, ReadMemory = fun() -> rpc:call(node(),
-vm_memory_monitor, get_vm_memory_high_watermark, [], Timeout) end, {Disk, Memory} = {ReadDisk(), ReadMemory()}, try
-Work() after [rpc:call(node(), rabbit_disk_monitor, set_disk_free_limit, [Disk], Timeout) || is_integer(Disk),
-ReadDisk() =/= Disk], [rpc:call(node(), vm_memory_monitor, set_vm_memory_high_watermark, [Memory], Timeout) ||
-is_number(Memory) orelse element(1, Memory) =/= badrpc, ReadMemory() =/= Memory] end end, F@main = fun (#{seed := Seed,
-members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) -> F@with_change_lock(Members,
-fun() -> case F@detach_metadata_store(node()) of true -> Join = fun() -> F@join_if_empty(Seed, IsListed, Compared,
-Timeout) end, F@with_same_name_and_tags(Seed, fun() -> F@with_same_limits(Join, Timeout) end, Timeout); false ->
-store_not_ready end end) end, F@main(Script@inputs)
+F@with_same_name_and_tags = fun (Seed, Work, Timeout) -> Read = fun(Key) -> rpc:call(Seed, rabbit_runtime_parameters,
+value_global, [Key], Timeout) end, Before = [{Key, Read(Key)} || Key <- [cluster_name, cluster_tags]], try Work() after
+[case Value of {badrpc, _} -> ok; not_found -> rpc:call(Seed, rabbit_runtime_parameters, clear_global, [Key,
+<<"selfheal.cluster">>], Timeout); _ -> rpc:call(Seed, rabbit_runtime_parameters, set_global, [Key, Value,
+<<"selfheal.cluster">>], Timeout) end || {Key, Value} <- Before, Read(Key) =/= Value] end end, F@with_same_limits = fun
+(Work, Timeout) -> ReadDisk = fun() -> rpc:call(node(), rabbit_disk_monitor, get_disk_free_limit, [], Timeout) end,
+ReadMemory = fun() -> rpc:call(node(), vm_memory_monitor, get_vm_memory_high_watermark, [], Timeout) end, {Disk, Memory}
+= {ReadDisk(), ReadMemory()}, try Work() after [rpc:call(node(), rabbit_disk_monitor, set_disk_free_limit, [Disk],
+Timeout) || is_integer(Disk), ReadDisk() =/= Disk], [rpc:call(node(), vm_memory_monitor, set_vm_memory_high_watermark,
+[Memory], Timeout) || is_number(Memory) orelse element(1, Memory) =/= badrpc, ReadMemory() =/= Memory] end end, F@main =
+fun (#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
+F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true -> Join = fun() ->
+F@join_if_empty(Seed, IsListed, Compared, Timeout) end, F@with_same_name_and_tags(Seed, fun() ->
+F@with_same_limits(Join, Timeout) end, Timeout); false -> store_not_ready end end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""

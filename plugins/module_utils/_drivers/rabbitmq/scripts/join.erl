@@ -49,17 +49,17 @@ main(#{seed := Seed, members := Members, is_listed := IsListed, compared := Comp
 
 %% When this node starts as a member, it overwrites the cluster's name and tags with those in its configuration.
 with_same_name_and_tags(Seed, Work, Timeout) ->
-    Call = fun(Function, Arguments) -> rpc:call(Seed, rabbit_runtime_parameters, Function, Arguments, Timeout) end,
-    Before = [{Key, Call(value_global, [Key])} || Key <- [cluster_name, cluster_tags]],
+    Read = fun(Key) -> rpc:call(Seed, rabbit_runtime_parameters, value_global, [Key], Timeout) end,
+    Before = [{Key, Read(Key)} || Key <- [cluster_name, cluster_tags]],
     try
         Work()
     after
         [case Value of
              {badrpc, _} -> ok;
-             not_found -> Call(clear_global, [Key, <<"selfheal.cluster">>]);
-             _ -> Call(set_global, [Key, Value, <<"selfheal.cluster">>])
+             not_found -> rpc:call(Seed, rabbit_runtime_parameters, clear_global, [Key, <<"selfheal.cluster">>], Timeout);
+             _ -> rpc:call(Seed, rabbit_runtime_parameters, set_global, [Key, Value, <<"selfheal.cluster">>], Timeout)
          end
-         || {Key, Value} <- Before, Call(value_global, [Key]) =/= Value]
+         || {Key, Value} <- Before, Read(Key) =/= Value]
     end.
 
 %% A restart discards the limits that were set with rabbitmqctl. The alarm that they had ended would block all publishers.
