@@ -157,7 +157,7 @@ def test_playbooks_work_with_the_documented_replies(ansible):
         }
     content = {"plugin": "selfheal.cluster.nodes", "topologies": topologies}
     (ansible.home / "db.cluster.yml").write_text(json.dumps(content))
-    status = ansible.run("ansible-playbook", "-i", "db.cluster.yml", "selfheal.cluster.status").ok().stdout
+    status = ansible.playbook("selfheal.cluster.status", "-i", "db.cluster.yml", "--limit", "all").ok().stdout
     assert "2 of 2 members running, leader pg1: 1 failure tolerated" in status
     assert "3 of 3 members running, quorum 2: 1 failure tolerated" in status
     assert "not in the source, kept" in status
