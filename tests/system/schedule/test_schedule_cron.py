@@ -70,7 +70,7 @@ def test_run_with_unusable_state_heals_the_mesh_and_fails(schedule: Scheduler) -
         assert "the stored state cannot be used" in output
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_run_without_news_logs_one_line(schedule: Scheduler) -> None:
     with beams(2) as nodes:
         schedule.inventory(chat=topology_of_nodes(nodes))
