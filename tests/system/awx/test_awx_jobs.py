@@ -296,7 +296,7 @@ def test_make_current_lets_the_jobs_use_a_node_list_that_a_checkout_has_supersed
         assert current.artifacts["selfheal_cluster"]["chat"]["pruned"] == [chat[2].name], current.output
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_alerts_report_the_beginning_and_the_end_of_a_failure(tmp_path: Path, controller: Awx) -> None:
     with beams(2, basename="chat") as chat:
         repository = controller.repositories[_URL] = _repository(tmp_path, chat)

@@ -63,8 +63,10 @@ def shell(python, core, tmp_path):
     ("python", "core"),
     [
         ("3.14", "2.22"),
-        ("3.9", "2.14"),
-        *(pytest.param(*one, marks=pytest.mark.extended) for one in [("3.11", "2.19"), ("3.14", "2.21")]),
+        *(
+            pytest.param(*one, marks=pytest.mark.extended)
+            for one in [("3.9", "2.14"), ("3.11", "2.19"), ("3.14", "2.21")]
+        ),
     ],
 )
 def test_every_entry_point_on_the_controller_stops_with_one_line(shell, python, core, tmp_path):
@@ -113,7 +115,7 @@ def describe_old_host(version):
     return f"3.15 or newer on the host that runs the module, but {find_python(version)} is Python {version}."
 
 
-@pytest.mark.parametrize("python", [OLDEST_ON_HOSTS, pytest.param("3.14", marks=pytest.mark.extended)])
+@pytest.mark.parametrize("python", ["3.14", pytest.param(OLDEST_ON_HOSTS, marks=pytest.mark.extended)])
 def test_every_module_on_a_host_with_an_older_python_names_the_variable(ansible, tmp_path, python):
     tasks = [{f"selfheal.cluster.{name}": SOURCE} for name in MODULES if name != "event_queue"]
     own = {"topology_strategy": "static", "topology_config": SOURCE["config"]}
@@ -131,13 +133,13 @@ def test_every_module_on_a_host_with_an_older_python_names_the_variable(ansible,
 def test_playbooks_fail_on_a_bastion_with_an_older_python_until_the_variable_is_set(ansible, tmp_path):
     variables = tmp_path / "host_vars/app.yml"
     variables.parent.mkdir()
-    variables.write_text(f"ansible_python_interpreter: {find_python(OLDEST_ON_HOSTS)}")
+    variables.write_text(f"ansible_python_interpreter: {find_python('3.14')}")
     with beams(2) as nodes:
         file = write_cluster_file(tmp_path, static_mesh(nodes))
         for playbook, *options in [("converge",), ("status",), ("check",), ("pause", "-e", "for=1h")]:
             run = ansible.playbook(f"selfheal.cluster.{playbook}", "-i", file, *options)
             assert run.code != 0, run.output
-            assert describe_old_host(OLDEST_ON_HOSTS) in run.text, run.output
+            assert describe_old_host("3.14") in run.text, run.output
             assert "set ansible_python_interpreter" in run.text, run.output
         variables.write_text(f"ansible_python_interpreter: {tmp_path}/only/on/the/controller")
         run = ansible.playbook("selfheal.cluster.converge", "-i", file)
@@ -148,6 +150,7 @@ def test_playbooks_fail_on_a_bastion_with_an_older_python_until_the_variable_is_
         assert is_whole(nodes)
 
 
+@pytest.mark.extended
 def test_schedule_files_runs_with_the_oldest_system_python(ansible, tmp_path):
     files = [{"path": "project/app.cluster.yml", "content": b64encode(b"text").decode()}]
     options = json.dumps({"directory": str(tmp_path / "schedule"), "owner": getuser(), "files": files, "prune": True})
@@ -156,6 +159,7 @@ def test_schedule_files_runs_with_the_oldest_system_python(ansible, tmp_path):
     assert (tmp_path / "schedule/project/app.cluster.yml").read_text() == "text"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("program", LIBRARIES)
 def test_copy_of_a_shipped_program_loads_with_the_oldest_system_python(program):
     file = ROOT / f"plugins/module_utils/_drivers/external/programs/{program}.py"

@@ -81,6 +81,7 @@ def _statuses(shown: Page) -> dict[str, str]:
     return dict(zip(shown.texts("h2 .name"), (badge[1:] for badge in badges), strict=False))
 
 
+@pytest.mark.extended
 def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(
     files: Files, chromium: Open, tmp_path: Path
 ) -> None:
@@ -129,6 +130,7 @@ def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(
         assert not [one for one in files.samples() if "pay" in one]
 
 
+@pytest.mark.extended
 def test_status_page_and_metrics_show_the_changes_of_a_converge_run(
     files: Files, chromium: Open, tmp_path: Path
 ) -> None:
@@ -204,6 +206,7 @@ def test_status_page_shows_a_topology_whose_ansible_host_is_unreachable(
         assert files.samples()['failed{topology="far"}'] == 1
 
 
+@pytest.mark.extended
 def test_report_role_accepts_results_as_a_variable_and_rejects_invalid_options(
     ansible: Ansible, files: Files, chromium: Open, tmp_path: Path
 ) -> None:

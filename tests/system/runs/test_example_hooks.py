@@ -86,6 +86,7 @@ def test_chat_hears_of_each_failed_job_whose_state_does_not_last(hooked):
         assert ["runs are failing: none of" in one["text"] for one in hooked.receiver.posts] == [True] * number
 
 
+@pytest.mark.extended
 @pytest.mark.runs("docs/examples/haproxy")
 def test_haproxy_has_the_members_and_reloads_only_on_a_change(hooked):
     def run(playbook="converge", *arguments):
