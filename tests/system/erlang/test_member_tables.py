@@ -261,7 +261,9 @@ def test_node_with_a_mnesia_schema_of_its_own_is_reported_until_the_advice_is_fo
             assert (result["verdict"], f"lacks {own.name}" in reason) == ("not_whole", True)
 
         advice = re.findall(r"mnesia:\w+\((?:[^()]|\(\))*\)", reason)
-        own.eval(", ".join([f'File = "{tmp_path}/copy"', f"Member = '{one.name}'", *advice]))
+        one.eval("{atomic, ok} = mnesia:create_table(shared, [])")
+        values = f'File = "{tmp_path}/copy"', f"Member = '{one.name}'", "Table = shared", "Type = ram_copies"
+        assert own.eval(", ".join([*values, *advice])) == "{atomic,ok}"
         assert [heal(nodes, **options)["verdict"] for options in ({}, MESH_ONLY)] == ["whole"] * 2
         own.eval("mnesia:stop(), mnesia:start()")
         assert heal(nodes)["verdict"] == "whole"
