@@ -128,6 +128,7 @@ def _add_chat_to_balancer(hooked, is_first=False):
     hooked.write("group_vars/all.yml", {"chat_webhook": hooked.receiver.url})
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("example", ["new", "old"])
 def test_chat_hears_of_a_dead_node_while_the_balancer_is_unreachable(hooked, example):
     """The old example runs for trouble too, so the chat has to wait."""
@@ -149,6 +150,7 @@ def test_chat_hears_of_a_dead_node_while_the_balancer_is_unreachable(hooked, exa
         balancer.wait_for(nodes[:2])
 
 
+@pytest.mark.extended
 def test_balancer_follows_the_members_while_the_webhook_is_revoked(hooked):
     with beams(4) as nodes, haproxy(hooked) as balancer:
         _add_chat_to_balancer(hooked, is_first=True)
@@ -189,6 +191,7 @@ def test_chat_hears_of_the_member_at_which_a_rolling_restart_gives_up(hooked):
         assert _chat_after(hooked, 180).startswith(f"chat: {dead} is down since ")
 
 
+@pytest.mark.extended
 def test_chat_hears_that_an_older_schedule_may_undo_a_removal(hooked):
     _use_chat_hook(hooked)
     with beams(3) as nodes:
