@@ -56,7 +56,8 @@ class Mongod:
         command = ["mongod", f"--dbpath={self.directory}", f"--bind_ip={self.address}", *_LIGHT, *self._arguments]
         command += [f"--replSet={replica_set}", "--oplogSize=50"] if replica_set else []
         command = [*with_hosts_file(self.hosts_file), *command] if self.hosts_file else command
-        self.process = start_server(command, self.directory.with_suffix(".log"))
+        # Linux shares the cores among sessions. In the test's session, the servers' many threads starve on busy cores.
+        self.process = start_server(command, self.directory.with_suffix(".log"), start_new_session=True)
 
     def kill(self) -> None:
         if self.process:
