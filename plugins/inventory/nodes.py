@@ -191,6 +191,7 @@ from ..plugin_utils._inventory.cluster_file import (
     invalid_topology_vars,
 )
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
+from ..plugin_utils._inventory.host_warnings import HostWarnings
 from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.machines import DISCOVERED_VARIABLE
 from ..plugin_utils._inventory.other_inventories import IS_READING_GROUPS, OtherInventories
@@ -292,7 +293,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             )
         keep_topologies(path, self.get_option("topologies"))
         has_hosts, has_nodes = self._choose_hosts()
-        self._stop_plays_without_hosts(has_hosts, has_nodes)
+        self._check_hosts_of_plays(has_hosts, has_nodes)
         topologies = self._add_topologies(path, has_hosts)
         if has_nodes:
             self._named_hosts = NamedHosts(self.inventory, self._others, self.templar)
@@ -319,20 +320,27 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             has_hosts = needs_topology_hosts() or (is_export and is_for_schedule)
         return bool(has_hosts), bool(has_nodes)
 
-    def _stop_plays_without_hosts(self, has_hosts: bool, has_nodes: bool) -> None:
+    def _check_hosts_of_plays(self, has_hosts: bool, has_nodes: bool) -> None:
         def is_users(name: str) -> bool:
             return bool(self._others.find_hosts(name) or any(one.get_hosts() for one in self._others.find_groups(name)))
 
         lacks_hosts = not has_hosts and self.get_option("topology_hosts") is None
         lacks_nodes = not has_nodes and self.get_option("discover") is None
         names = [str(name) for name in self.get_option("topologies")]
-        if problem := describe_play_without_hosts(list_plays_of_run(), names, is_users, lacks_hosts, lacks_nodes):
+        plays = list_plays_of_run()
+        if problem := describe_play_without_hosts(plays, names, is_users, lacks_hosts, lacks_nodes):
             Display().error(f"{problem} ({self._path})")
             raise SystemExit(1)  # Ansible would turn an exception into a warning, and go on
         for group in self._others.list_declared(map(group_name, names)) if lacks_nodes and not has_hosts else ():
             if not is_users(group):
                 advice = "To fill it with the nodes, add the line 'discover: true'"
                 self._problems.add_error(f"the group {group} of your inventory stays empty. {advice} ({self._path})")
+        checks = HostWarnings(
+            self.get_option("topologies"), lacks_hosts, lacks_nodes, self._others.declares, self._vars or {}
+        )
+        of_task_files = checks.check_task_files(os.path.dirname(self._path)) if needs_topology_hosts() else ()
+        for warning in (*checks.check_plays(plays), *of_task_files):
+            Display().warning(f"{warning} ({self._path})")
 
     def _check_top_level_keys(self, text: str) -> None:
         """Reject unknown top-level keys in the inventory file.

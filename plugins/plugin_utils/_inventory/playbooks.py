@@ -10,12 +10,14 @@ import os
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from ansible import context
 from ansible.inventory.manager import split_host_pattern
 
+from ...module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from .cluster_file import ADD_HOST, TOPOLOGIES, group_name
 from .raw_text import parse_inventory_text
 
@@ -24,6 +26,8 @@ _DIRECTORY = Path(__file__).resolve().parents[3] / "playbooks"
 _WITHOUT_TOPOLOGIES = ("alert", "demo", "schedule")
 _IMPORT = re.compile(r"(ansible\.\w+\.)?import_playbook")
 _NAMES_TOPOLOGY = re.compile(r"\b(topology|topology_name|topology_strategy|strategy\W+(?!free|linear)\w+)\b")
+_ADDS_HOSTS = re.compile(r"(ansible\.\w+\.)?(add_host|group_by)\b")
+_GROUP_OPTIONS = ("group", "groupname", "groups", "key", "parents")
 
 
 class Play(NamedTuple):
@@ -31,17 +35,20 @@ class Play(NamedTuple):
 
     ``is_for_topology``: whether a topology's name in its patterns is sure to mean the topology's host. A play that also
     names the topology in a task may be meant for servers, whose group only this inventory lacks.
+    ``added``: a glob for each group that its tasks may create. ``content``: the whole play, as the file has it.
     """
 
     place: str
     patterns: list[str]
     is_for_topology: bool
-    adds_hosts: bool = False
+    added: list[str]
+    content: object = None
 
     @classmethod
-    def of(cls, place: str, hosts: str | list[Any], text: str) -> Play:
+    def of(cls, place: str, hosts: str | list[Any], content: object) -> Play:
+        text = str(content)
         is_for_topology = _OURS in text and not _NAMES_TOPOLOGY.search(text)
-        return cls(place, _split(hosts), is_for_topology, bool(re.search(r"\b(add_host|group_by)\b", text)))
+        return cls(place, _split(hosts), is_for_topology, list(_list_added_groups(content)), content)
 
 
 def is_own_playbook() -> bool:
@@ -60,7 +67,8 @@ def list_plays_of_run() -> list[Play]:
     given = context.CLIARGS
     if "module_name" in given:
         return [Play.of("this command", given["args"], f"{given['module_name']} {given['module_args']}")]
-    return [play for path in _list_playbooks() if not _name_our_playbook(path) for play in read_plays(path)]
+    plays = [play for path in _list_playbooks() if not _name_our_playbook(path) for play in read_plays(path)]
+    return [one._replace(is_for_topology=True) for one in plays] if os.environ.get(SCHEDULE_VARIABLE) else plays
 
 
 def read_plays(path: str, parents: tuple[str, ...] = ()) -> Iterator[Play]:
@@ -72,11 +80,12 @@ def read_plays(path: str, parents: tuple[str, ...] = ()) -> Iterator[Play]:
     for entry in (one for one in entries if isinstance(one, Mapping)) if isinstance(entries, list) else ():
         imported = next((str(value) for key, value in entry.items() if _IMPORT.fullmatch(str(key))), "")
         if name := _name_our_playbook(imported):
-            yield from [] if name in _WITHOUT_TOPOLOGIES else [Play(f"{path}: import_playbook", [TOPOLOGIES], True)]
+            if name not in _WITHOUT_TOPOLOGIES:
+                yield Play(f"{path}: import_playbook", [TOPOLOGIES], True, [])
         elif imported:
             yield from read_plays(os.path.normpath(Path(path).parent / imported), (*parents, path))
         elif isinstance(hosts := entry.get("hosts"), (str, list)):
-            yield Play.of(f"{path}: hosts", hosts, str(entry))
+            yield Play.of(f"{path}: hosts", hosts, entry)
 
 
 def describe_play_without_hosts(
@@ -91,11 +100,9 @@ def describe_play_without_hosts(
     :param lacks_hosts: whether the topologies have no hosts. ``lacks_nodes`` says the same of the nodes.
     :param is_users: returns whether a name is a host or a group with hosts in the user's own inventories.
     """
-    if any(play.adds_hosts for play in plays):
-        return None
     groups = set(map(group_name, topologies))
     for play in plays:
-        for name in play.patterns:
+        for name in (one for one in play.patterns if not may_be_added(plays, one.lstrip("!&"))):
             wanted = (
                 [name, *topologies] if name == TOPOLOGIES else [name] * (name in topologies and play.is_for_topology)
             )
@@ -107,6 +114,25 @@ def describe_play_without_hosts(
                     "file lists its nodes only on request. Add the line 'discover: true' to it"
                 )
     return None
+
+
+def may_be_added(plays: Collection[Play], name: str) -> bool:
+    """Whether a task may create this group, or a topology's host, while the plays run."""
+    return any(fnmatchcase(name, glob) or glob == TOPOLOGIES for play in plays for glob in play.added)
+
+
+def _list_added_groups(content: object) -> Iterator[str]:
+    """Yield a glob for each group that ``add_host`` or ``group_by`` may create in this part of a play."""
+    if isinstance(content, str) and _ADDS_HOSTS.match(content):  # the value of action or local_action
+        yield "*"
+    for item in content if isinstance(content, list) else ():
+        yield from _list_added_groups(item)
+    for key, value in content.items() if isinstance(content, Mapping) else ():
+        if _ADDS_HOSTS.fullmatch(str(key)):
+            text = str([value.get(one, "") for one in _GROUP_OPTIONS] if isinstance(value, Mapping) else value or "*")
+            yield from re.findall(r"[\w*.-]+", re.sub(r"{%.*%}|{{.*?}}", "*", text))
+        else:
+            yield from _list_added_groups(value)
 
 
 def _split(hosts: str | list[Any]) -> list[str]:

@@ -116,6 +116,23 @@ def test_play_for_hosts_that_the_file_does_not_add_fails_and_its_advice_works(an
 
 
 @pytest.mark.long
+def test_play_for_a_name_that_is_only_a_topology_warns_unless_the_group_is_declared(ansible):
+    flags = "-i", "hosts", "-i", str(write(ansible.home, {"redis": static("redis@127.0.8.1")}))
+    for declared in ("", "[redis]"):
+        prepare(ansible, {"hosts": HOSTS + declared})
+        run = ansible.playbook([play("{{ target }}", LIST)], *flags, "-e", "target=redis").ok()
+        assert ("redis matches no host. A topology is not a host" in run.text) == (not declared)
+
+
+@pytest.mark.long
+def test_status_warns_of_a_hook_for_all_hosts(ansible):
+    prepare(ansible, {"hosts": HOSTS, "hook.yml": [{**SHOW, "loop": "{{ groups.all }}"}]})
+    redis = static("redis@127.0.8.1", driver_config={"cookie": "not-in-use", "port": 1}, on_event="hook.yml")
+    run = ansible.playbook("selfheal.cluster.status", "-i", "hosts", "-i", str(write(ansible.home, {"redis": redis})))
+    assert run.text.count("hook.yml: groups.all includes the topologies") == 1
+
+
+@pytest.mark.long
 def test_ad_hoc_command_on_a_topology_fails_and_works_by_name(ansible):
     flags = "-i", str(write(ansible.home, {"redis": static("redis@127.0.8.1")}))
     run = ansible.run("ansible", "redis", *flags, "-m", "selfheal.cluster.nodes_info")
