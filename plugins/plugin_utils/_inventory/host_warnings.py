@@ -78,9 +78,10 @@ class HostWarnings(NamedTuple):
         return {group_name(str(name)): _DISCOVER for name in self.topologies if self.lacks_nodes}
 
     def _list_task_files(self, directory: str) -> Iterator[str]:
-        for topology in self.topologies.values():
-            for key, name in topology.items() if isinstance(topology, Mapping) else ():
-                if str(key).startswith("on_") and isinstance(name, str):
+        sources = [*((one, "on_") for one in self.topologies.values()), (self.extra_vars, "topology_on_")]
+        for options, prefix in sources:
+            for key, name in options.items() if isinstance(options, Mapping) else ():
+                if str(key).startswith(prefix) and isinstance(name, str):
                     yield os.path.join(directory, os.path.expanduser(name))
         if isinstance(name := self.extra_vars.get("rolling_tasks"), str):
             yield name if os.path.isfile(name) else os.path.join(directory, os.path.expanduser(name))

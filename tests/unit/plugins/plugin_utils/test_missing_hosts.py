@@ -111,7 +111,7 @@ def test_schedule_fails_where_a_run_by_hand_warns(read, monkeypatch):
     assert not find_error(read(play("web", HEAL)))
 
 
-@pytest.mark.parametrize("name", ["hook.yml", "restart.yml"])
+@pytest.mark.parametrize("name", ["hook.yml", "join.yml", "restart.yml"])
 @pytest.mark.parametrize(
     ("text", "advice"),
     [
@@ -126,5 +126,6 @@ def test_schedule_fails_where_a_run_by_hand_warns(read, monkeypatch):
 )
 def test_task_file_that_expects_other_hosts_is_reported(tmp_path, name, text, advice):
     (tmp_path / name).write_text(text)
-    warnings = CHECKS._replace(extra_vars={"rolling_tasks": "restart.yml"}).check_task_files(str(tmp_path))
+    extra_vars = {"rolling_tasks": "restart.yml", "topology_on_join": "join.yml"}
+    warnings = CHECKS._replace(extra_vars=extra_vars).check_task_files(str(tmp_path))
     assert [name in one and advice in one for one in warnings] == [True] * bool(advice)
