@@ -123,26 +123,49 @@ def running_loop(host):
 def test_steps_of_the_porting_guide_upgrade_a_project_and_its_paused_loop(old, tmp_path):
     pause, status, resume = re.findall(r"``(ansible-playbook .*?)``", (GUIDES / "porting.rst").read_text())
     loop = {"schedule_backend": "systemd", "schedule_loop": True, "schedule_interval": 1}
-    with scheduler(tmp_path) as schedule, beams(2) as nodes:
-        chat = topology_of_nodes(nodes, cookie_file=None, cookie=COOKIE)
-        schedule.inventory(chat=chat)
+    events = "/var/lib/events/log"  # the hook fails until its directory exists, so the old loop's events wait
+    hook = [{"ansible.builtin.shell": f"echo {{{{ converge_event.event }}}} {{{{ converge_event.node }}}} >>{events}"}]
+    (tmp_path / "hook.yml").write_text(json.dumps(hook))
+
+    def run_own_play(hosts):
+        task = {"selfheal.cluster.membership_info": {"topology": "chat", "fail_on": ["not_whole"]}}
+        (tmp_path / "own.yml").write_text(json.dumps([{"hosts": hosts, "gather_facts": False, "tasks": [task]}]))
+        return site.run("ansible-playbook -i app.cluster.yml own.yml")
+
+    with scheduler(tmp_path) as schedule, beams(3) as (*nodes, retired):
+
+        def list_nodes(*listed):
+            chat = topology_of_nodes(listed, cookie_file=None, cookie=COOKIE)
+            schedule.inventory(chat={**chat, "policy": {"scope": ["app@*"]}, "on_event": "hook.yml"})
+
+        list_nodes(*nodes, retired)
         # This machine has no running systemd, which the trial would need.
         site = Site(
             schedule, old, publish("git", tmp_path / "new"), **loop, schedule_systemd_start=False, schedule_trial=False
         )
         with running_loop(site.host):
-            wait_until(lambda: is_whole(nodes), 200, "the old loop to link the nodes")
+            wait_until(lambda: is_whole([*nodes, retired]), 200, "the old loop to link the nodes")
+            assert "ok: [chat]" in run_own_play("chat")
             site.run(pause)
-            nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
+            list_nodes(*nodes)
+            nodes[0].restart()
+            nodes[0].wait_ready()
             site.run(site.on_controller)
             assert f"Version: {VERSION}; schedule of chat: {OLD_VERSION}\n" in site.run(status)
+        assert "chat matches no host" in run_own_play("chat")
         site.run(site.on_host)
+        site.run(f"install -d -m 777 {Path(events).parent}")
         site.run(site.role)
         with running_loop(site.host):
             wait_until(lambda: f"Version: {VERSION}\n" in site.run(status), 200, "a round of the new loop")
-            assert not is_whole(nodes), "the pause of the old release still holds"
+            assert not nodes[0].peers(), "the pause of the old release still holds"
+            assert retired.peers()
             site.run(resume)
-            wait_until(lambda: is_whole(nodes), 200, "the new loop to link the nodes")
+            # Only the old release has seen that node listed. Without its state, the node would stay as a guest.
+            wait_until(lambda: is_whole(nodes) and not retired.peers(), 200, "the new loop to link and to prune")
+            waited = f"member_joined {retired.name}"
+            wait_until(lambda: waited in site.host.run("cat", events).stdout, 200, "the events of the old loop")
+            assert "ok: [localhost]" in run_own_play("localhost")
 
 
 @pytest.mark.timeout(1200)
