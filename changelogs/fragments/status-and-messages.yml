@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - >-
-    schedule role - with cron, a run logs only its summary, and one line if it has no news. Run the role again to get that.
+    schedule role - with cron or a systemd timer, a run logs only its summary, and one line if it has no news. Run the role again to get that.
   - >-
     status playbook - lists each node of a mesh with its host or pod, its state and the next step, under a heading that names the
     inventory and the source. It prints the command that ends a pause. Of several clusters, a healthy one gets only its row.

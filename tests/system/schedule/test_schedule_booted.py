@@ -128,6 +128,10 @@ def test_systemd_timer_heals_the_cluster_every_few_seconds(schedule: Role, host:
     times = runs(host)
     assert all(before[1] <= after[0] for before, after in pairwise(times)), times
     assert "connected 2" in service_log(host)
+    wait(host, lambda: "chat: whole" in service_log(host), "a run without news")
+    entries = journal(host, f"_SYSTEMD_UNIT={UNIT}")
+    quiet = next(one["_SYSTEMD_INVOCATION_ID"] for one in entries if "chat: whole" in one["MESSAGE"])
+    assert [one["MESSAGE"].strip() for one in entries if one["_SYSTEMD_INVOCATION_ID"] == quiet] == ["chat: whole"]
     wait(host, lambda: host.exists(CREDENTIAL), "a run")
     assert "selfheal.timer" in host.ok("systemctl", "list-timers", "selfheal.timer")
 
