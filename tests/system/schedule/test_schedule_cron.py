@@ -81,6 +81,17 @@ def test_run_without_news_logs_one_line(schedule: Scheduler) -> None:
     assert (len(logged), logged[2:]) == (4, [f"chat: connected {nodes[1].name}", "chat: whole"]), logged
 
 
+@pytest.mark.long
+def test_python_warning_of_a_source_makes_its_list_partial(schedule: Scheduler) -> None:
+    with beams(1) as nodes:
+        script = f"import warnings; warnings.warn('zone b is missing'); print('{nodes[0].name}')"
+        config = {"argv": ["python3", "-c", script], "format": "lines"}
+        schedule.inventory(chat={**topology_of_nodes(nodes), "strategy": "command", "config": config})
+        schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}, schedule_trial=False).ok()
+        schedule.host.start(*AS_NOBODY, f"{CONFIG_DIR}/run", environment=AS_CRON).communicate(timeout=TIMEOUT)
+    assert mentions(schedule.host.read(LOG), "the discovery is partial", "zone b is missing")
+
+
 @pytest.mark.extended
 def test_hook_runs_a_script_although_dev_shm_forbids_that_and_the_advised_state_directory_works(
     schedule: Scheduler,
