@@ -26,10 +26,11 @@ _DURATION_HINT = "use seconds such as 600, or a number with a unit such as 5s, 1
 
 _TIME = re.compile(
     r"(?P<year>\d{4})[-/.](?P<month>\d\d?)[-/.](?P<day>\d\d?)"
-    r"(?:(?:T|,? )(?P<hour>\d\d?):(?P<minute>\d\d)(?::(?P<second>\d\d)(?:[.,]\d+)?)?(?: ?(?P<half>[AP])M)?)? ?"
+    r"(?:(?:T|,? )(?P<hour>\d\d?):(?P<minute>\d\d)(?::(?P<second>\d\d)(?:[.,]\d+)?)?(?: ?(?P<half>[AP])M\b)?)? ?"
     r"(?:Z|UTC|GMT|(?P<sign>[+-])(?P<hours>\d\d|\d(?!\d))(?::?(?P<minutes>[0-5]\d))?|(?P<zone>[A-Z]\w*/[\w/+-]+))?",
     re.ASCII | re.IGNORECASE,
 )
+_NEGATIVE_OFFSET = re.compile(r" -|\d\d:\d\d(?:[.,]\d+)?-\d\d")
 _TIME_HINT = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone such as +01:00 or Europe/Berlin"
 
 # A comma in brackets belongs to a pattern, as in app@10.0.0.[1,2]. Without ++, a match takes 120 bytes per letter.
@@ -82,8 +83,9 @@ def _build_time(match: re.Match[str]) -> datetime:
     year, month, day, hour, minute, second, hours, minutes = (
         int(one or 0) for one in match.group("year", "month", "day", "hour", "minute", "second", "hours", "minutes")
     )
-    # In 2027-01-24-18:00, the end is a time of day rather than an offset.
-    if (match["half"] and not 1 <= hour <= 12) or (match["sign"] and not match["hour"]):
+    # In 2027-01-24-18:00, 22:00-2:00 and 09:00-17:00, the end is a time of day rather than an offset.
+    is_time_of_day = match["sign"] == "-" and (hours > 12 or not _NEGATIVE_OFFSET.search(match[0]))
+    if is_time_of_day or (match["half"] and not 1 <= hour <= 12):
         raise ValueError
     if match["half"]:
         hour = hour % 12 + 12 * (match["half"].upper() == "P")
