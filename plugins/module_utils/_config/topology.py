@@ -275,6 +275,11 @@ def _without_comments(path: str, entries: Sequence[Any]) -> list[Any]:
                     "has a # comment that may also cover the next entry. Give the nodes as one text, with no comma in "
                     "its comments",
                 )
+            # YAML's folded style, >, joins a comment and the nodes below it into one line.
+            if len(entry.strip().splitlines()) == 1 and entry.count(";") > strip_comment(entry).count(";"):
+                raise OptionError(
+                    f"{path}[{index}]", "has a # comment that may also cover nodes. Put each node on its own line"
+                )
             kept[index] = "\n".join(map(strip_comment, lines))
     return kept
 

@@ -196,7 +196,10 @@ def test_static_nodes_may_be_the_text_of_a_file(text):
     assert _static_nodes(text) == ["a@h", "b@h"]
 
 
-@pytest.mark.parametrize(("text", "cause"), [("a@h # old, b@h\nc@h", "comma in its comments"), ("# a@h", "is empty")])
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [("a@h # old, b@h\nc@h", "comma in its comments"), ("# a@h", "is empty"), ("a@h; # old b@h; c@h\n", "own line")],
+)
 def test_comment_that_may_hide_a_static_node_is_refused(text, cause):
     with pytest.raises(OptionError, match=cause):
         _static_nodes(text)
