@@ -93,6 +93,12 @@ def decode_file(content: bytes) -> str:
     return re.sub(r"\r\n?", "\n", content.decode(json.detect_encoding(content), "replace"))
 
 
+def is_damaged_utf16(content: bytes) -> bool:
+    """Return True for UTF-16 that ends within a character, or to which lines were appended in another encoding."""
+    has_foreign_end = content.endswith(b"\n") and not decode_file(content).endswith("\n")
+    return json.detect_encoding(content).startswith("utf-16") and (len(content) % 2 == 1 or has_foreign_end)
+
+
 def strip_comment(line: str) -> str:
     """Return a line of a node list without its ``#`` comment, its outer blanks, and the byte order mark of its file."""
     return re.split(r"#(?<!\S#)", line.removeprefix("\ufeff"), maxsplit=1)[0].strip()

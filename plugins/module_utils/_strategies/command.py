@@ -10,7 +10,7 @@ from typing import Any, NoReturn
 
 from .._io.process import MAX_OUTPUT_BYTES
 from .._io.programs import find_program, sanitize_program_message
-from .._io.text import decode_file, strip_comment
+from .._io.text import decode_file, is_damaged_utf16, strip_comment
 from .._model.errors import DiscoveryError, OptionError
 from .._model.limits import check_node_count
 from .._model.nodes import Discovery
@@ -34,6 +34,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     message = sanitize_program_message(done.stderr.decode(errors="replace"))
     if done.failure:
         raise DiscoveryError(f"{label} {done.failure}" + (f": {message}" if message else ""))
+    if is_damaged_utf16(done.stdout):
+        raise DiscoveryError(f"{label} printed UTF-16 that is cut off or mixed with another encoding. Use UTF-8")
     output = decode_file(done.stdout)
     entries = (
         _parse_json_list(label, output)

@@ -42,3 +42,11 @@ def test_mistake_in_a_file_with_a_byte_order_mark_is_reported_with_the_users_pat
     found = discovered({"hosts.yml": f"\ufeff{HOSTS}  two:\n"})
     assert found.status == "partial"
     assert found.reasons[0].startswith(f"{Path.cwd()}/hosts.yml, line 6")
+
+
+@pytest.mark.parametrize("end", [b"y", f"\n[{GROUP}]\n127.0.0.3\n".encode().rjust(64)], ids=["cut off", "appended"])
+def test_damaged_utf16_file_is_not_read_as_a_shorter_list(end: bytes) -> None:
+    Path("hosts.ini").write_bytes(f"[{GROUP}]\n127.0.0.2\n[other]\nx".encode("utf-16") + end)
+    found = discovered({}, "hosts.ini", hosts=GROUP)
+    assert found.status == "failed"
+    assert "Save it as UTF-8" in found.reasons[0]

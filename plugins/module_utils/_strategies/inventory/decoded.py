@@ -14,7 +14,7 @@ from collections.abc import Callable, Collection, Generator, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from ..._io.text import decode_file
+from ..._io.text import decode_file, is_damaged_utf16
 from ..._model.errors import DiscoveryError
 from .messages import read_source
 from .settings import IGNORED_BY_DEFAULT
@@ -27,7 +27,7 @@ def decoded_sources(sources: Sequence[str], place: str | None) -> Generator[tupl
     """Yield the paths to give to Ansible, and a function that puts the user's paths back into a message.
 
     :param place: the directory in which the copies lie meanwhile.
-    :raises DiscoveryError: a copy cannot be made.
+    :raises DiscoveryError: a file is damaged, or a copy cannot be made.
     """
     marked = {source: set(_find_marked(Path(source))) for source in sources}
     if not any(marked.values()):
@@ -59,7 +59,9 @@ def _find_marked(path: Path) -> Iterator[Path]:
 def _mirror(real: Path, copy: Path, marked: Collection[Path]) -> None:
     """Copy the marked files and their directories, and link to everything else."""
     if real in marked:
-        copy.write_text(decode_file(real.read_bytes()), encoding="utf-8")
+        if is_damaged_utf16(content := real.read_bytes()):
+            raise DiscoveryError(f"{real} is UTF-16 that is cut off or mixed with another encoding. Save it as UTF-8")
+        copy.write_text(decode_file(content), encoding="utf-8")
         copy.chmod(real.stat().st_mode)
     elif any(real in one.parents for one in marked):
         copy.mkdir(parents=True)
