@@ -145,9 +145,10 @@ def _check_selection(
             f"{query!r} matches no member. The members are {abbreviate_names(members)}"
             + (advice if query in request.machines else ""),
         )
+    direct = matching_nodes(query, poll.discovery, poll.observation)
     for name in found:
         hosts = placement.hosts.get(name, ())
-        if query in hosts and len(hosts) > 1 and matching_nodes(query, poll.discovery, poll.observation) != (name,):
+        if len(hosts) > 1 and (query in hosts or not direct) and direct != (name,):
             raise OptionError(
                 "node",
                 f"{query!r} is ambiguous, because the member {name} matches the hosts {abbreviate_names(hosts)}. Use "

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the nodes that a person means by a name. Every input that names a node uses these rules."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from .addresses import normalize_host, shorten_host
@@ -54,14 +54,17 @@ class KnownNames(NamedTuple):
         def short_names(node: str) -> list[str]:
             return [shorten_host(name) for name in host_names(node) if ":" not in name]
 
-        # The inventory's web1 may be web1.staging, so it must not be taken for a node on web1.production.
-        rules: Sequence[Callable[[str], Iterable[str]]] = (
-            [own_names] if given in self.machines else [own_names, host_names, short_names]
-        )
-        for rule in rules:
+        for rule in (own_names, host_names, short_names):
             if found := [node for node in self.nodes if key in map(normalize_host, rule(node))]:
-                return natural_sorted(found)
+                # The inventory's web1 may be web1.staging, so it must not be taken for a node on web1.production.
+                return natural_sorted(found) if rule is own_names or not self._names_other_host(key, found) else ()
         return ()
+
+    def _names_other_host(self, key: str, nodes: Iterable[str]) -> bool:
+        """Return True if an inventory host without any of these nodes has this name, with or without a domain."""
+        others = self.machines.keys() - {host for node in nodes for host in self.hosts.get(node, ())}
+        names = (normalize_host(name) for host in others for name in (host, *self.machines[host]))
+        return any(key in (name, shorten_host(name)) for name in names)
 
 
 def check_one_machine(option: str, given: str, found: Sequence[str], machines: Mapping[str, str]) -> None:

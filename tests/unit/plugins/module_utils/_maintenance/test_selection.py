@@ -42,6 +42,9 @@ def test_node_is_the_name_of_a_member_or_else_of_a_host(scene, node, machines, e
     [
         ({"web.one": ["a"], "web.two": ["b"]}, "Use one of these"),
         ({"web": ["z"], "web.two": ["b"]}, "matches no member"),
+        ({"WEB": ["z"], "web.two": ["b"]}, "matches no member"),
+        ({"web.one": ["z"], "web.two": ["b"]}, "matches no member"),
+        ({"web.one": ["b"], "other.one": ["b"]}, "is ambiguous"),
     ],
 )
 def test_short_name_that_may_mean_another_machine_stops_no_member(scene, machines, problem):

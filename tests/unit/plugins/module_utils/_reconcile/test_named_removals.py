@@ -105,6 +105,8 @@ def inventory(monkeypatch):
         "web5.example.net": [_address(5), "ip-5.internal"],
         "web4.a.example": [_address(4)],
         "web4.b.example": [_address(3)],
+        "web3.production": [_address(3)],
+        "web3.staging": [_address(7)],
         "blue": [_address(1)],
         "green": [_address(1)],
         "new": [_address(6)],
@@ -128,6 +130,7 @@ def test_second_removal_by_host_changes_nothing(tmp_path, inventory):
     [
         ("web4", f"matches {name(3)}, {name(4)}"),
         ("blue", "matches the hosts blue, green"),
+        ("web3", "is not a member"),
         ("new", "is not a member"),
         ("web5.example.org", "is not a member"),
         (name(5).partition("@")[0], "is not a member"),
