@@ -174,7 +174,8 @@ def test_risky_settings_are_warnings_and_cost_one_request_for_each_member(monkey
         wait_until(lambda: all(one.is_connected_to(two.id) for one, two in permutations(members, 2)), 20, "all peers")
         monkeypatch.setattr(connection.Connection, "request", request)
         answers = may_stop(members, config=config)
-        assert (paths["/debug/vars"], 3 * paths["/metrics"]) == (
+        # Each member's metrics are read once more, to see whether it is sending a backup.
+        assert (paths["/debug/vars"], 3 * (paths["/metrics"] - len(members))) == (
             paths["/v3/maintenance/status"],
             2 * paths["/debug/vars"],
         )
