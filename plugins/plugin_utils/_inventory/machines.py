@@ -5,6 +5,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
+from itertools import islice
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -76,6 +77,9 @@ def describe_named_hosts(names: Collection[str], variables: Mapping[str, Any], t
     found: dict[str, Any] = {
         host: own for host, own in machines.items() if own[0] in others or not addresses.isdisjoint(own)
     }
+    # Hosts in two networks may have the same private address. Two of them show that, however many share it.
+    for shared in (one for one in others if not one.startswith(":")):
+        found.update(islice(((host, own) for host, own in machines.items() if shared in own), 2))
     for host in set(names).intersection(variables["groups"]["all"]):
         own = variables["hostvars"].raw_get(host)
         if node := own.get(NAMED_VARIABLE, {}).get("node") or discovered_node_name(own):
