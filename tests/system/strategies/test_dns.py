@@ -16,6 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.commo
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
+from tests.harness.dns.faults import faulty_nameserver, rcode
 from tests.harness.dns.nameserver import TTL, Nameserver, nameserver
 from tests.harness.erlang.beam import COOKIE, beam, beams
 from tests.harness.erlang.clusters import run_once
@@ -101,10 +102,12 @@ def test_cname_loop_fails_the_discovery(ns: Nameserver) -> None:
 
 def test_nxdomain_fails_the_discovery(ns: Nameserver) -> None:
     ns.remove(APP)
-    found = read(ns.config)
+    with faulty_nameserver(rcode("NXDOMAIN")) as other:
+        found = read({**ns.config, "nameservers": [ns.spec, other.spec]})
     assert (found.status, found.nodes) == (FAILED, ())
-    assert found.reasons[0].startswith(f"DNS query {APP} A: nameserver {ns.spec}: NXDOMAIN: ")
-    assert found.reasons[1].startswith(f"DNS query {APP} AAAA: nameserver {ns.spec}: NXDOMAIN: ")
+    (reason,) = found.reasons
+    assert reason.startswith(f"DNS query {APP} A, AAAA: nameserver {ns.spec}, {other.spec}: NXDOMAIN: ")
+    assert reason.count("NXDOMAIN") == 1
 
 
 def test_dns_discovery_succeeds_with_no_nodes_if_the_name_has_no_addresses(ns: Nameserver) -> None:

@@ -75,8 +75,9 @@ def test_faulty_dns_response_fails_the_discovery_and_the_cause_is_reported(
         timeout = SHORT_TIMEOUT if fault is faults.silence else timeout_of(fault)
         found = read({**ns.config, "tcp": tcp, "timeout": timeout}, strategy)
     assert (found.status, found.nodes) == (FAILED, ())
-    for rdtype, text in zip(["SRV"] if strategy == "dns_srv" else ["A", "AAAA"], found.reasons, strict=False):
-        assert text.startswith(f"DNS query {APP} {rdtype}: nameserver {ns.spec}: ")
+    assert found.reasons[0].startswith(f"DNS query {APP} {'SRV' if strategy == 'dns_srv' else 'A'}")
+    for text in found.reasons:
+        assert f": nameserver {ns.spec}: " in text
         assert reason in text
     assert {transport for transport, _name, _rdtype in ns.queries} >= {"tcp" if tcp else "udp"}
 
@@ -211,7 +212,8 @@ def test_endless_alias_chain_fails_after_16_queries() -> None:
 def test_dns_timeout_is_shared_by_all_nameservers() -> None:
     with faulty_nameserver(faults.silence) as ns, within(0.5):
         found = read({"nameservers": [ns.spec] * 20, "timeout": 0.5})
-    assert [reason.count("no answer in") for reason in found.reasons] == [20, 20]
+    assert {reason.count(ns.spec) for reason in found.reasons} == {20}
+    assert all("no answer in" in reason for reason in found.reasons)
 
 
 def test_discovery_records_no_answer_for_a_failed_aaaa_query() -> None:

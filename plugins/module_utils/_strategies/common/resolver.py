@@ -218,19 +218,28 @@ def query_records(
         empty = RecordsAnswer((), ttl=ttls[0], cache_ttl=ttls[0])
         denial = DnsAnswerWithServerAndTime(empty, failures[0].server, time.monotonic(), False)
         return QueryResult(dict.fromkeys(types, empty), (), text, dict.fromkeys(types, denial), deadline)
+    causes: dict[str, list[str]] = {}
+    for rdtype, result in zip(types, results, strict=True):
+        if not isinstance(result, DnsAnswerWithServerAndTime):
+            causes.setdefault(_describe_failures(rdtype, result, received), []).append(rdtype)
     return QueryResult(
         {rdtype: reply.answer for rdtype, reply in received.items()},
-        tuple(
-            f"DNS query {text} {rdtype}: "
-            f"{'; '.join(_describe_failure(rdtype, failure, received) for failure in result)}"
-            for rdtype, result in zip(types, results, strict=True)
-            if not isinstance(result, DnsAnswerWithServerAndTime)
-        ),
+        tuple(f"DNS query {text} {', '.join(rdtypes)}: {cause}" for cause, rdtypes in causes.items()),
         text,
         received,
         deadline,
         bool(ttls),
     )
+
+
+def _describe_failures(
+    rdtype: str, failures: Sequence[NameserverFailure], received: Mapping[str, DnsAnswerWithServerAndTime]
+) -> str:
+    """Describe each error once, with the nameservers that gave it."""
+    servers: dict[str, list[str]] = {}
+    for failure in failures:
+        servers.setdefault(_describe_failure(rdtype, failure, received), []).append(str(failure.server))
+    return "; ".join(f"nameserver {', '.join(names)}: {error}" for error, names in servers.items())
 
 
 def _describe_failure(
@@ -242,9 +251,9 @@ def _describe_failure(
     """
     other = next((one for one, reply in received.items() if reply.answer.records), None)
     if not isinstance(failure.error, NoSuchName) or other is None:
-        return f"nameserver {failure.server}: {failure.error}"
+        return str(failure.error)
     return (
-        f"nameserver {failure.server}: NXDOMAIN: the name does not exist for {rdtype}, although nameserver"
+        f"NXDOMAIN: the name does not exist for {rdtype}, although nameserver"
         f" {received[other].server} returned {other} records for it; if all nodes have {other} records, set"
         f" config.types to [{other}]"
     )
