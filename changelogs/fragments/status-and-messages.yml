@@ -17,3 +17,9 @@ minor_changes:
     stop by themselves.
   - >-
     erlang driver - if a host runs a node with another basename, the message begins with that, and gives the setting.
+  - >-
+    erlang driver - if only some nodes reject the cookie or have another name, the advice is to correct those nodes, not the topology.
+  - >-
+    dns and dns_srv strategies - an error that several nameservers or record types share is reported once.
+  - >-
+    The commands that a report prints have the run's own ``-e`` options, with a placeholder for each value.

@@ -146,8 +146,7 @@ findings:
     remedy:
       description: What to do. Empty if nothing is known, or if the cause includes the advice.
       type: str
-      sample: check that driver_config.cookie or cookie_file matches the node's cookie. If other nodes accept it,
-        correct the cookie on the node
+      sample: check that driver_config.cookie or cookie_file matches the node's cookie
     fatal:
       description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
       type: bool
@@ -296,7 +295,7 @@ story:
       sample:
         - part: cookie
           text: "cookie rejected by chat@10.0.0.3 (10.0.0.3:41235): check that driver_config.cookie or cookie_file
-            matches the node's cookie. If other nodes accept it, correct the cookie on the node"
+            matches the node's cookie"
           good: false
 plan:
   description:

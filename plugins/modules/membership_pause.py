@@ -114,7 +114,7 @@ from ..module_utils._model.errors import OptionError
 from ..module_utils._model.findings import Code
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
-from ..module_utils._state.safeguards.pause import describe_pause
+from ..module_utils._state.safeguards.pause import describe_end, describe_pause
 from ..module_utils._state.safeguards.pause_change import PauseChange
 from ..module_utils._state.storage.backend import StateError
 from ..module_utils._state.storage.clock import format_utc
@@ -164,19 +164,19 @@ def run_module(request: CommandRequest) -> ModuleResult:
     else:
         outcome = f"is paused: {paused}" if paused else "is not paused"
     if earlier:
-        outcome += f". This {'replaces' if pause else 'ends'} an earlier pause: {describe_pause(earlier)}"
+        outcome += f". This {'replaces' if pause else 'ends'} the pause that was set until {describe_end(earlier)}"
     scheduled = state.store.state.scheduled
-    others = "To pause runs that use another state, set paused_until in the topology"
+    others = ". To pause runs that use another state, set paused_until in the topology" if pause else ""
     if scheduled is not None:
-        others = f"A scheduled run last used this state at {format_utc(state.store.clock().to_unix_time(scheduled))}"
+        others = f". A scheduled run last used this state at {format_utc(state.store.clock().to_unix_time(scheduled))}"
     elif not change.schedules:
-        others = f"No scheduled run has used this state. {others}"
+        others = f". No scheduled run has used this state{others}"
     values = {
         "changed": changed,
         "folder": None if state.store.is_remote else location,
         "location": location,
         "paused": paused,
-        "msg": f"Topology {topology.name!r} {outcome}. This applies to {runs}. {others}.",
+        "msg": f"Topology {topology.name!r} {outcome}. This applies to {runs}{others}.",
     }
     return ModuleResult(values, [one.reason for one in state.findings if one.code != Code.STATE_NOT_SHARED])
 

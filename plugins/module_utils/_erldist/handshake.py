@@ -172,13 +172,12 @@ class Handshake:
         return hashlib.md5(self._cookie + b"%d" % challenge, usedforsecurity=False).digest()
 
     def _cookie_rejected_error(self) -> CookieRejected:
-        return CookieRejected(
+        error = CookieRejected(
             evidence=f"cookie rejected by {self._where}",
-            remedy=(
-                "check that driver_config.cookie or cookie_file matches the node's cookie. "
-                "If other nodes accept it, correct the cookie on the node"
-            ),
+            remedy="check that driver_config.cookie or cookie_file matches the node's cookie",
         )
+        error.remedy_on_node = "Other nodes accept the cookie in driver_config, so correct the cookie on the node"
+        return error
 
     def _protocol_error(self, got: str) -> ProtocolError:
         return ProtocolError(

@@ -76,6 +76,7 @@ class UnreachableError(ClusterError):
     ``refused``: the member's host refused the connection.
     ``lacks_quorum``: the member is running, and cannot be queried because it has no quorum.
     ``has_other_application``: a node that ``driver_config.other_applications`` matches runs at the address instead.
+    ``remedy_on_node``: the remedy if other nodes of the same source respond, so that the topology's options are right.
     """
 
     default_code = Code.BAD_REPLY
@@ -84,6 +85,7 @@ class UnreachableError(ClusterError):
     refused = False
     lacks_quorum = False
     has_other_application = False
+    remedy_on_node = ""
 
     def __init__(
         self,

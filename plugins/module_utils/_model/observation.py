@@ -73,6 +73,7 @@ class Unreachable(Finding):
     ``refused``: the node's host refused the connection.
     ``lacks_quorum``: the node is running, and cannot be queried because it has no quorum.
     ``has_other_application``: a node that ``driver_config.other_applications`` matches runs at the address instead.
+    ``remedy_on_node``: the remedy if other nodes of the same source respond, so that the topology's options are right.
     """
 
     code: Code = Code.UNREACHABLE
@@ -83,11 +84,12 @@ class Unreachable(Finding):
     refused: bool = False
     lacks_quorum: bool = False
     has_other_application: bool = False
+    remedy_on_node: str = ""
 
     @classmethod
     def from_error(cls, error: UnreachableError) -> Unreachable:
-        flags = ("silent", "answers_as", "is_down", "phase", "refused", "lacks_quorum", "has_other_application")
-        return cls.from_finding(error.finding, **{flag: getattr(error, flag) for flag in flags})
+        facts = ("silent", "answers_as", "is_down", "phase", "refused", "lacks_quorum", "has_other_application")
+        return cls.from_finding(error.finding, **{name: getattr(error, name) for name in (*facts, "remedy_on_node")})
 
 
 @dataclass(frozen=True)

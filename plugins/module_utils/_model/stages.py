@@ -8,6 +8,8 @@ The stages are name, route, port, TLS, login, identity and cluster. A finding re
 
 from .findings import Code
 
+HOST_IS_UP = "the host is up"
+
 
 def explain_network_failure(code: Code, is_host_up: bool = False) -> tuple[str, str]:
     """Return the cause and the remedy of a failed TCP connection. Either is empty if the evidence says it all.
@@ -17,11 +19,11 @@ def explain_network_failure(code: Code, is_host_up: bool = False) -> tuple[str, 
     if code == Code.NAME_NOT_RESOLVED:
         return "", "correct the name, or add it to DNS or to the hosts file of the machine that connects"
     if code == Code.CONNECT_TIMEOUT and is_host_up:
-        return "the host is up, so a firewall probably drops this port", "open the port between the two machines"
+        return f"{HOST_IS_UP}, so a firewall probably drops this port", "open it for the machine that connects"
     if code == Code.CONNECT_TIMEOUT:
         return "the host is down, or a firewall drops this port", ""
     if code == Code.NO_ROUTE and is_host_up:
-        return "the host is up, so a route is missing or a firewall rejects this port", ""
+        return f"{HOST_IS_UP}, so a route is missing or a firewall rejects this port", ""
     if code == Code.NO_ROUTE:
         return "the host is down, a route is missing, or a firewall rejects this port", ""
     return "", ""

@@ -38,7 +38,8 @@ OVERRIDABLE_REFUSALS = (
 )
 """The refusals that may not apply to a member which a person names for removal."""
 _DRAINING = (
-    "the node has left the source and still runs, as in a scale-down. If it stops soon, nothing needs to be done"
+    "the node has left the source and still runs, as in a scale-down, and the policy keeps it. If it stops soon, "
+    "nothing needs to be done. Otherwise, stop it"
 )
 _MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
 """The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
@@ -123,7 +124,9 @@ def prune_actions(
                 f"{needed} (policy.confirmations). A converge run repeats the discovery to confirm this",
             )
         else:
-            for action in rules.plan_removals(name, leaving, observation, why):
+            entry = observation.member_table.by_name.get(name) if observation.member_table else None
+            cause = "driver_config.lost has the member" if entry and entry.lost else why
+            for action in rules.plan_removals(name, leaving, observation, cause):
                 yield action._replace(is_replaced=True) if action.kind == PRUNE and name in replaced else action
 
 

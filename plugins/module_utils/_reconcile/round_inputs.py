@@ -171,6 +171,12 @@ class RoundInputs:
             return late, found
         return discovery, observation
 
+    def _with_advice(self, observation: Observation, discovery: Discovery) -> Observation:
+        observation = with_address_advice(observation, discovery.nodes)
+        if observation.unreachable and _could_forward_ports(self._context.topology):
+            observation = with_port_forward_advice(observation, bool(os.environ.get("KUBERNETES_SERVICE_HOST")))
+        return observation
+
     async def read_views(self, discovery: Discovery) -> Observation:
         nodes = self._nodes_to_observe(discovery)
         with self._record.phases.measure("observe"), log_duration("observe"):
@@ -178,9 +184,7 @@ class RoundInputs:
         if not (discovery.nodes or observation.peer_lists):  # the application was scaled to zero
             self._last.nodes, observation = (), Observation({})
         self._last.record_observation(observation)
-        observation = with_address_advice(observation, discovery.nodes)
-        if observation.unreachable and _could_forward_ports(self._context.topology):
-            observation = with_port_forward_advice(observation, bool(os.environ.get("KUBERNETES_SERVICE_HOST")))
+        observation = self._with_advice(observation, discovery)
         log_observation(observation)
         if observation.member_table:
             self._state.table.note_member_ids(observation.member_table)
@@ -239,7 +243,7 @@ class RoundInputs:
             observation = await self._driver.settle(self._nodes_to_observe(discovery), in_scope, is_done)
         self._last.record_observation(observation)
         log_observation(observation)
-        return observation
+        return self._with_advice(observation, discovery)
 
 
 def _could_forward_ports(topology: Topology) -> bool:

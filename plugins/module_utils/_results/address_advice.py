@@ -1,13 +1,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Explains the nodes that do not answer because their addresses are of the wrong kind, or out of reach."""
+"""Adds the advice on unreachable nodes that depends on their source, or on whether the other nodes respond."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from .._model.findings import Code
-from .._model.nodes import ADDRESS_CANDIDATES, CLUSTER_IP_OF, Node
+from .._model.nodes import ADDRESS_CANDIDATES, CLUSTER_IP_OF, EXTRA_SOURCE, Node
 from .._model.observation import Observation
 
 _NOT_AT_THIS_ADDRESS = (
@@ -18,7 +18,7 @@ _NO_DIRECT_ACCESS = "the nodes run, but this host cannot reach the ports of pods
 
 
 def with_address_advice(observation: Observation, nodes: Sequence[Node]) -> Observation:
-    return _blame_cluster_ips(_suggest_address_variable(observation, nodes), nodes)
+    return _blame_cluster_ips(_suggest_address_variable(_blame_odd_nodes(observation, nodes), nodes), nodes)
 
 
 def with_port_forward_advice(observation: Observation, is_in_pod: bool) -> Observation:
@@ -36,6 +36,19 @@ def with_port_forward_advice(observation: Observation, is_in_pod: bool) -> Obser
         if why.code in _NOT_AT_THIS_ADDRESS and why.code != Code.NOT_RUNNING and not (is_in_pod and why.is_down)
     }
     return replace(observation, unreachable={**observation.unreachable, **advised})
+
+
+def _blame_odd_nodes(observation: Observation, nodes: Sequence[Node]) -> Observation:
+    """Advise no change to options that work for other nodes, which would only move the fault to those nodes."""
+    working = {node.attributes.get(EXTRA_SOURCE) for node in nodes if node.name in observation.peer_lists}
+    blamed = {
+        node.name: replace(why, remedy=why.remedy_on_node)
+        for node in nodes
+        if (why := observation.unreachable.get(node.name))
+        and why.remedy_on_node
+        and node.attributes.get(EXTRA_SOURCE) in working
+    }
+    return replace(observation, unreachable={**observation.unreachable, **blamed}) if blamed else observation
 
 
 def _blame_cluster_ips(observation: Observation, nodes: Sequence[Node]) -> Observation:

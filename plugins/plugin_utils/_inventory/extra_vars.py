@@ -1,12 +1,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detects words in ``--extra-vars`` that Ansible drops. It reads ``-e "for=2 hours"`` as two seconds."""
+"""Reads the run's ``--extra-vars``: the words that Ansible drops, and the options that a printed command needs."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 
 from ansible import context
 from ansible.parsing.splitter import parse_kv, split_args
+from ansible.parsing.utils.yaml import from_yaml
 
 from .playbooks import is_own_playbook
 from .variables import ROLE_VARIABLES, TOPOLOGY
@@ -19,7 +20,8 @@ _OURS = TOPOLOGY.union(*ROLE_VARIABLES.values(), ("for", "why"))
 def describe_dropped_words(variables: Collection[str]) -> str | None:
     """Return the error for dropped words, or None. In the user's own playbook, only our variables count.
 
-    The message repeats only our own names, because any other word may be part of a secret.
+    Ansible reads ``-e "for=2 hours"`` as two seconds. The message repeats only our own names, because any other word
+    may be part of a secret.
     """
     for text in context.CLIARGS.get("extra_vars", ()) if _LOOSE_WORDS in variables else ():
         name = None
@@ -31,3 +33,17 @@ def describe_dropped_words(variables: Collection[str]) -> str | None:
                     return "-e has a word without a name. Write -e NAME=VALUE, or -e @FILE for a file."
                 return _CUT_OFF.format(name if name in _OURS else "NAME")
     return None
+
+
+def own_variable_arguments() -> Iterator[str]:
+    """Yield the options that give a command the user's own variables, which may select the cluster.
+
+    A value may be a secret, so the user has to fill it in.
+    """
+    for text in context.CLIARGS.get("extra_vars", ()):
+        if text.startswith("@"):
+            yield from ("-e", text)
+            continue
+        for name in from_yaml(text) if text.startswith("{") else parse_kv(text):
+            if name not in (*_OURS, "node", _LOOSE_WORDS) and not name.startswith("ansible_"):
+                yield from ("-e", f"{name}=SAME_VALUE")

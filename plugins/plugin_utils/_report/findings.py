@@ -72,6 +72,11 @@ def refusal_problems(result: TopologyResult) -> Iterator[Message]:
         since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
         is_dated = row.action == "prune" and not (row.reason == Reason.NOT_YET and row.detail)  # that has the time
         missing = f" (missing since {format_time(since)})" if since and is_dated else ""
+        if row.reason != Reason.NOT_YET and result.only_awaits_time(row):
+            yield Message(
+                f"waiting for {result.abbreviate_display_names(names)} to stop: {why}{missing}", names, further
+            )
+            continue
         subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
         if not is_again:
             state = "waiting" if result.only_awaits_time(row) else "refused"

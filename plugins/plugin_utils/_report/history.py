@@ -21,7 +21,7 @@ from .words import describe_origin
 _SHOWN_LINES = 8
 _MAX_REASON_LENGTH = 200
 _ROUTINE = (*MEMBER_EVENTS, "joined")
-_SELF_EXPLANATORY = (JOINED, RECOVERED, RUN_RECOVERED)
+_SELF_EXPLANATORY = (JOINED, RECOVERED, RUN_RECOVERED, "joined")
 _IN_PAST_TENSE = (LEFT, FAILED, ENDED, "verdict_changed")
 """The other events have the message of their time, whose facts and advice may no longer apply."""
 _SMALLEST_DEPLOY = 3

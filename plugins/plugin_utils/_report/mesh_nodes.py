@@ -9,12 +9,15 @@ from ...module_utils._model.findings import NO_ANSWER_CODES, Code
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Reason
 from ...module_utils._model.roster import FAILED, LEFT, MEMBER_EVENTS
+from ...module_utils._model.stages import HOST_IS_UP
 from .markup import format_time
 from .members import MemberRow
 from .topology_result import TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN, format_count
 
+_MOVES = (*MEMBER_EVENTS, "joined")
 _STOPPED = (Code.NOT_RUNNING, Code.PORT_CLOSED)
+_HOST_MAY_BE_GONE = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.NAME_NOT_RESOLVED)
 _KEPT: Mapping[str, str] = {
     Reason.GUEST: "a guest: this state has never seen it listed",
     Reason.NOT_READY: "not ready, so it is not connected",
@@ -41,7 +44,8 @@ class _NodeStates:
         self._kept = {
             row.node: _KEPT[row.reason] for row in result.plan or () if row.action == "keep" and row.reason in _KEPT
         }
-        self._last = {one["node"]: one for one in result.data["history"] if one["event"] in MEMBER_EVENTS}
+        self._has_fault = any(one.code == Code.CLUSTER_FAULT for one in result.findings)
+        self._last = {one["node"]: one for one in result.data["history"] if one["event"] in _MOVES}
 
     def describe(self, name: str) -> tuple[str, str]:
         """Return the state of a node, and its severity."""
@@ -64,18 +68,25 @@ class _NodeStates:
         if name not in self._main:
             return f"running, split off with {format_count(len(island) - 1, 'other node')}{self._since(name)}", BAD
         lacking = result.missing_peers.get(name, frozenset()) & self._main
-        return (f"member, but not linked to {abbreviate_names(lacking)}", WARN) if lacking else ("member", GOOD)
+        if lacking:
+            return f"member, but not linked to {abbreviate_names(lacking)}", WARN
+        # Such a fault names no node. The node may be outside the cluster of Mnesia, for example.
+        return ("linked, but see the fault below", WARN) if self._has_fault else ("member", GOOD)
 
     def _describe_unreachable(self, name: str) -> tuple[str, str]:
         found, since = self._causes[name], self._since(name)
         code = found.code
         cause = code.summary if isinstance(code, Code) and code.summary else "the node cannot be queried"
+        may_be_gone = code in _HOST_MAY_BE_GONE and not found.cause.startswith(HOST_IS_UP) and bool(self._main)
         if name in self._main:
-            return f"linked to the members, but from here {cause}", WARN
+            outlook = ". If its host is down, the members will drop it" if may_be_gone else ""
+            return f"linked to the members, but from here {cause}{outlook}", WARN
+        is_pod = name in self._result.data["source"]["pods"]
+        if may_be_gone and not is_pod:
+            return f"no answer{since}: {cause}. If its host is gone, delete it from the source", BAD
         if code in _STOPPED and found.cause:  # for example, the node runs under another name or on another port
             return f"not found{since}: {found.cause}", BAD
         if code in _STOPPED:
-            is_pod = name in self._result.data["source"]["pods"]
             return f"stopped{since}: {'check its pod' if is_pod else 'start it, or delete it from the source'}", BAD
         return f"{'no answer' if code in NO_ANSWER_CODES else 'not a member'}{since}: {cause}", BAD
 

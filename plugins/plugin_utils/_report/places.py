@@ -13,6 +13,7 @@ from ...module_utils._model.machines import Identity, match_machines
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._state.storage.jobs import detect_run_context
 from .._inventory.cluster_file import TOPOLOGIES
+from .._inventory.extra_vars import own_variable_arguments
 from .._inventory.raw_text import is_cluster_file
 from .topology_result import TopologyResult
 
@@ -59,9 +60,10 @@ class Project:
 
 
 def inventory_arguments(variables: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the options that give a command the inventories of this run."""
+    """Yield the options that give a command the inventories of this run, and the variables that they may use."""
     for source in variables.get("ansible_inventory_sources", ()):
         yield from ("-i", _shorten(str(source)))
+    yield from () if detect_run_context().is_scheduled else own_variable_arguments()
 
 
 def _shorten(source: str) -> str:

@@ -156,7 +156,10 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
         yield f"{verb} {result.abbreviate_display_names({row.node for row in rows})}{to}"
     planned = (row for row in result.plan or () if row.action in ("connect", "prune"))
     for verb, rows in _group_by_verb(planned, would=True).items():
-        yield f"{verb} {result.abbreviate_display_names({row.node for row in rows})}"
+        names = {row.node for row in rows}
+        doubtful = names.intersection(result.unreachable) if rows[0].action == "connect" and not result.table else set()
+        yield from [f"{verb} {result.abbreviate_display_names(names - doubtful)}"] if names - doubtful else ()
+        yield from [f"would try to connect {result.abbreviate_display_names(doubtful)}"] if doubtful else ()
     yield from (truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable_problems(result, not failure))
     if result.data["not_ready"]:
         yield (
@@ -229,7 +232,7 @@ def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     if nodes and result.table:
         # A member that the source no longer lists still counts for the quorum.
         counted = [one for one in result.table.members if one["role"] != Role.LEARNER]
-        unlisted = sum(one["name"] not in result.desired for one in counted)
+        unlisted = sum(result.desired.isdisjoint((one["name"], result.display_name(one["name"]))) for one in counted)
         nodes = sum(one["state"] == RUNS for one in counted), nodes[1] + unlisted
     known = result.has_queried_members
     counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _group_by_verb(result.done, would).items())

@@ -201,7 +201,7 @@ def format_count(items: Sized | int, singular: str) -> str:
 
 REASONS: dict[str, str] = {
     Reason.PROTECTED: "the node matches policy.protect",
-    Reason.PAUSED: "changes are paused",
+    Reason.PAUSED: "this waits until the pause ends",
     Reason.AWAITING_START: "the node was added to the member list and must now be started",
     Reason.BLOCKED: "the program of the driver external reports that no member may stop now",
     Reason.CANNOT_RETURN: "with its present settings, the member would not rejoin after a restart",

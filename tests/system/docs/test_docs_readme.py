@@ -61,10 +61,13 @@ def test_commands_list_and_heal_the_nodes_and_name_the_cause(tmp_path: Path, str
         assert nodes[0].peers() == set()
 
         nodes[2].eval("erlang:set_cookie(node(), another)")
-        printed = ansible.run(*converge).ok().text.replace(f":{nodes[0].port}", ":9100")
+        ansible.run(*converge).ok()
+        printed = ansible.run(*status).ok().text.replace(f":{nodes[0].port}", ":9100")
         for number, node in enumerate(nodes, 1):
             printed = re.sub(rf"{re.escape(node.address)}\b", f"10.0.0.{number}", printed)
-        assert " ".join(_block("cookie rejected").split()) in printed
+        shown = _block("cookie rejected")
+        shown = shown if strategy == "dns" else shown[shown.index("TOPOLOGY") :]
+        assert " ".join(shown.split()) in printed
         assert is_whole(nodes[:2])
 
 

@@ -44,9 +44,12 @@ class Site:
         self._dns.set_addresses(NAME, addresses)
 
     def start(self, basename, host):
+        return self.start_as(f"{basename}@{self.addresses[host]}", host)
+
+    def start_as(self, name, host):
         address = self.addresses[host]
         options = {"port": None, "epmd_port": self._epmds[address], "arguments": ["-start_epmd", "false"]}
-        return self._stack.enter_context(beam(f"{basename}@{address}", address, **options))
+        return self._stack.enter_context(beam(name, address, **options))
 
     def topology(self, driver_config, basenames=("web",), **options):
         config = {"query": NAME, "nameservers": [self._dns.spec]}
@@ -93,6 +96,18 @@ def test_wrong_basename_leads_the_message_unless_the_other_node_is_known_to_be_f
     nodes[0].kill()
     site.start("admin", 0)
     assert "is called" not in site.run(ADMIN)["unreachable_nodes"][nodes[0].name]
+
+
+@pytest.mark.parametrize("name", ["shop@{address}", "web@web4"])
+def test_only_node_with_another_name_is_to_be_renamed(site, name):
+    nodes, address = [site.start("web", host) for host in range(3)], site.addresses[3]
+    odd = site.start_as(name.format(address=address), 3)
+    message = site.run({})["unreachable_nodes"][f"web@{address}"]
+    assert "restart it with the listed name" in message
+    assert "set config" not in message
+    odd.kill()
+    nodes.append(site.start("web", 3))
+    assert site.run({})["verdict"] == "whole"
 
 
 def test_both_applications_form_one_mesh(site):

@@ -48,3 +48,26 @@ def test_delay_before_a_prune_names_the_variable_that_ends_it(ansible):
         assert "chat: waiting to prune" in shown, shown
         (option,) = re.findall("To do it now: (.*)", shown)
         assert f"chat: pruned {nodes[2].name}" in converge(nodes[:2], *shlex.split(option))
+
+
+def test_printed_command_keeps_the_variables_that_may_select_the_cluster(ansible):
+    (ansible.home / "site.yml").write_text("site: east")
+    with beams(1) as nodes:
+        inventory = ("-i", str(write(ansible.home, {"chat": static_mesh(nodes)}, discover=False)))
+        ansible.playbook("selfheal.cluster.pause", *inventory, "-e", "for=1h").ok()
+        options = ("-e", "stage=hush1", "-e", "@site.yml", "-e", '{"token": "hush2", "topology_max_rounds": 3}')
+        shown = ansible.playbook(STATUS, *inventory, *options).ok().stdout
+    assert f"-e stage=SAME_VALUE -e @{ansible.home}/site.yml -e token=SAME_VALUE --limit chat" in shown, shown
+    assert "hush" not in shown
+
+
+def test_name_of_a_host_whose_private_address_another_host_has_removes_nothing(ansible):
+    with beams(3) as nodes:
+        file = write(ansible.home, {"chat": static_mesh(nodes, policy={"scope": ["*"]})}, discover=False)
+        ansible.playbook(CONVERGE, "-i", str(file)).ok()
+        write(ansible.home, {"chat": static_mesh(nodes[:2], policy={"scope": ["*"]})}, discover=False)
+        hosts = (f"{name} ansible_host={name}.test private_ip={nodes[2].address}\n" for name in ("eu3", "us3"))
+        (ansible.home / "hosts").write_text("".join(hosts))
+        run = ansible.playbook(CONVERGE, "-i", "hosts", "-i", str(file), "-e", "converge_remove=us3")
+        assert (run.code, "ambiguous" in run.text) == (2, True), run.output
+        assert nodes[2].name in nodes[0].peers()

@@ -44,8 +44,9 @@ def test_pause_of_production_ends_only_by_its_own_file(ansible):
         assert (cut.code != 0, "-e \"for='A B'\"" in cut.text) == (True, True), cut.output
         play("pause", "production", "-e", "for='2 hours'").ok()
         predicted = play("pause", "production", "-e", "for=0", "--check").ok().text
-        assert "would be resumed. This ends an earlier pause: no changes are made until" in predicted
-        assert "This replaces an earlier pause" in play("pause", "production", "-e", "for=3h").ok().text
+        assert "would be resumed. This ends the pause that was set until" in predicted
+        assert "no changes are made" not in predicted
+        assert "This replaces the pause" in play("pause", "production", "-e", "for=3h").ok().text
         (file,) = ansible.home.rglob("state.json")
         play("pause", "staging", "-e", "for=0").ok()
         play("converge", "staging").ok()

@@ -372,10 +372,10 @@ class TableBuilder:
         reached, own = self._snapshot.endpoints.get(other), self._reports[other].own_cluster_nodes_line
         listed = canonical_ip(reached.address or "") if reached else None
         if line and listed and line.ip == own.ip and canonical_ip(own.ip) not in (None, listed):
-            check = (
-                f"The node responds at {listed}, but announces {own.ip}. If its cluster-announce-ip is not set, the "
-                "node has moved: run converge. If it is set, check that the members can reach that address. "
-                f"{check}"
+            return (
+                f"{self._names[other]} seems to have moved: it responds at {listed}, but announces {own.ip}, so "
+                f"{ends[0]} has no cluster bus link to it{where}. Run converge. If its cluster-announce-ip is set, "
+                "correct that first, or check that the members can reach that address"
             )
         return f"{ends[0]} has no cluster bus link to {self._names[other]}{where}, although both are running. {check}"
 
@@ -402,7 +402,7 @@ class TableBuilder:
         owner.
         """
         owners = [report for report in self._reports.values() if report.own_cluster_nodes_line.slots]
-        wait = "This normally clears within cluster-node-timeout"
+        wait = "This normally clears within cluster-node-timeout, once all members are linked"
         reports = [report for report in self._reports.values() if self._names[report.id] not in left_out]
         for report in reports:
             name = self._names[report.id]

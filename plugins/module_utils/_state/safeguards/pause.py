@@ -109,4 +109,9 @@ class PauseSwitch:
 
 
 def describe_pause(pause: Pause) -> str:
-    return f"no changes are made until {format_utc(pause.until)} ({', '.join(filter(None, (pause.why, pause.by)))})"
+    return f"no changes are made until {describe_end(pause)}"
+
+
+def describe_end(pause: Pause) -> str:
+    """Return the time at which a pause ends, with its reason and its author."""
+    return f"{format_utc(pause.until)} ({', '.join(filter(None, (pause.why, pause.by)))})"

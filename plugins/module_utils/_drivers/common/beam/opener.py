@@ -55,6 +55,10 @@ _CHECK_LISTENER = (
     "-proto_dist inet6_tcp (RabbitMQ: in RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS and RABBITMQ_CTL_ERL_ARGS)"
 )
 _SHARED_SOURCE = "If the address belongs to another application, add its basename to driver_config.other_applications"
+_RENAME_ODD_NODE = (
+    "The other nodes have their listed names. If it is the right node, restart it with the listed name (-name or "
+    "-sname, RELEASE_NODE). Export any data of RabbitMQ or Mnesia first, because they store it under the node's name"
+)
 _NETWORK_GUIDE = "erlang.rst#what-has-to-be-reachable"
 _FORWARD_PHASE = ConnectionPhase(
     PortForwardError.phase,
@@ -157,6 +161,9 @@ class ConnectionOpener:
                 error.finding = replace(error.finding, remedy=remedy)
             if isinstance(error, NotRegistered) and node.address:
                 self._suggest_basename(node, error)
+            has_other_name = error.answers_as or (isinstance(error, NotRegistered) and error.finding.cause)
+            if has_other_name and node.address and self._source.config.get("node_basename"):
+                error.remedy_on_node = _RENAME_ODD_NODE
             if "other_applications" in self._config:
                 self._check_for_other_application(node, error)
             raise
@@ -188,6 +195,7 @@ class ConnectionOpener:
         error.has_other_application = any(fnmatchcase(name, pattern) for name in found for pattern in patterns)
         has_basename = any(source.config.get("node_basename") for source in self._source.parts)
         if node.address and has_basename and not error.has_other_application:
+            error.remedy_on_node = error.remedy_on_node and f"{error.remedy_on_node}. {_SHARED_SOURCE}"
             error.finding = replace(
                 error.finding, remedy=". ".join(filter(None, (error.finding.remedy, _SHARED_SOURCE)))
             )
@@ -201,7 +209,10 @@ class ConnectionOpener:
             advice = self._source.advise_on_name(node, error.answers_as)
             return advice and f"If it is the right node, {advice}"
         has_basename = self._source.config.get("node_basename")
-        return f"{error.finding.remedy}, and that epmd lists the name in config.node_basename" if has_basename else ""
+        may_be_misnamed = has_basename and isinstance(error, NotRegistered) and error.registered
+        return (
+            f"{error.finding.remedy}, and that epmd lists the name in config.node_basename" if may_be_misnamed else ""
+        )
 
 
 def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:

@@ -658,4 +658,4 @@ def test_announced_address_is_suspected_only_if_the_node_responds_at_another(add
     assert "has no cluster bus link" in blocker
     assert ("responds at 10.0.1.3, but announces 10.0.0.3" in blocker) == is_blamed
     assert ("cluster-announce-ip" in blocker) == is_blamed
-    assert ("the node has moved: run converge" in blocker) == is_blamed
+    assert ("seems to have moved" in blocker) == is_blamed

@@ -52,9 +52,24 @@ def test_heading_identifies_the_cluster_and_each_node_has_its_host():
             failing("not_running") | {"findings": [finding("not_running", {"c": "no reply"}, cause="it is called d")]},
             "not found: it is called d",
         ),
-        (failing("connect_timeout"), "no answer: the connection timed out"),
+        (
+            failing("connect_timeout"),
+            "no answer: the connection timed out. If its host is gone, delete it from the source",
+        ),
+        (
+            failing("connect_timeout")
+            | {"findings": [finding("connect_timeout", {"c": "no reply"}, cause="the host is up, so a firewall")]},
+            "no answer: the connection timed out",
+        ),
+        (failing("connect_timeout", ()), "no answer: the connection timed out"),
+        (result(["ab", "c"], **events("member_left", "joined")), "running, alone"),
+        (result(["abc"], findings=[finding("cluster_fault", {})]), "linked, but see the fault below"),
         (failing("login_failed"), "not a member: the node rejected the login"),
-        (failing("no_route", ["abc"]), "linked to the members, but from here there is no route to the host"),
+        (
+            failing("no_route", ["abc"]),
+            "linked to the members, but from here there is no route to the host. "
+            "If its host is down, the members will drop it",
+        ),
         (result(["abc"], desired=["a", "b"], memory={"missing": {"c": TIME}}), f"linked, but not in the source{SINCE}"),
         (
             result(["abc"], desired=["a", "b"], plan=[{"action": "keep", "node": "c", "reason": "guest"}]),
