@@ -37,7 +37,6 @@ bugfixes:
     nodes inventory - a cluster file no longer changes other plays. It could run a play for a missing group on the controller, put machines
     into a group of ``constructed``, run ``all`` on the nodes if another inventory failed, and hide ``host_vars`` that a play had written.
   - Templates in the options of a task or of the role see the variables of the play's host, so a limit such as ``prune`` is not lost.
-  - converge role - its hooks no longer run on another machine that the inventory calls ``localhost`` or ``127.0.0.1``. The role fails instead.
   - converge role - with the strategy ``free``, the hook ``on_event`` gets each event once.
   - nodes inventory - it looks up at most 100 host names of your inventory in DNS.
   - A task whose topology needs a cluster file that the run lacks, as in another AWX project, names that cause.

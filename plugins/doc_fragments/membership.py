@@ -181,7 +181,7 @@ policy.handover_for:
     blue/green deploy are linked to the new ones. It needs O(memory).
 policy.max_prune:
   - The most members to prune in 5 minutes, as a count or a percentage of O(policy.scope). If more are due, none is
-    pruned. V(0) forbids all prunes.
+    pruned, so after scaling from 4 to 2 the nodes stay until they stop. V(0) forbids all prunes.
 policy.min_nodes: How many members must remain, without those that the others report as unreachable.
 policy.min_tolerance:
   - How many voter failures the cluster must still tolerate after a running member is removed. A cluster that already

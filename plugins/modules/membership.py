@@ -36,7 +36,7 @@ options:
     description: Set by the collection to the cluster file's path.
     type: path
   clear_holds:
-    description: Ends all holds, so that the run may repeat the steps that did harm.
+    description: Lets the run repeat the steps that did harm in earlier runs, and that are therefore on hold.
     type: bool
     default: false
   driver_override:
@@ -69,7 +69,8 @@ options:
     default: 5
   memory_settle:
     description:
-      - Declares that an unanswered change of a member table will not take effect, so that it blocks no further changes.
+      - For a system that stores its member list (a member table), such as etcd. Declares that an unanswered change will
+        not take effect, so that it blocks no further changes.
     type: bool
     default: false
   policy_override:
@@ -197,7 +198,7 @@ verdict:
     - V(empty) - the source lists no nodes.
     - V(partitioned) - the members of one cluster disagree about its membership.
     - V(no_quorum) - too few voters can reach each other.
-    - V(split) - the ready nodes are in more than one island.
+    - V(split) - the ready nodes form several groups (islands) with no link between them.
     - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
       for O(policy.absent_for).
     - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, the discovery is partial,
