@@ -1329,6 +1329,268 @@ releases:
       - reports.yml
       - schedule-on-hosts.yml
     release_date: '2027-01-05'
+  3.0.0:
+    changes:
+      breaking_changes:
+        - A task fails if a template of its topology uses a variable that has another
+          value for the play's host. Give both the same value, or add the variable
+          to ``own_variables``.
+        - A task with its own ``strategy`` and the name of an inventory's topology
+          uses that topology's state. It fails if it runs on another host or as another
+          user. Remove the strategy, or choose another name.
+        - In a hook or in the tasks of ``rolling``, ``groups.all`` includes the topologies,
+          whose tasks run on the controller. Use the group of your servers, and not
+          the lookup ``inventory_hostnames``.
+        - The settings of a cluster file's topology come from the file, from the inventory's
+          variables for ``all``, ``topologies`` and its name, and from the call. A
+          ``topology_`` variable in a play, in ``vars_files``, in ``set_fact``, in
+          a role's files, in your servers' variables or in the ``vars`` of ``import_playbook``
+          is refused. Move it to one of those places.
+        - converge role - with hooks, it fails if your inventory's ``localhost`` or
+          ``127.0.0.1`` is not the controller. Set that host's ``ansible_connection``
+          to ``local``, or rename the host.
+        - converge, maintenance, membership - runs in check mode no longer count towards
+          the delay before a removal. If you relied on them, run ``status`` instead.
+        - erlang driver - a custom ``connect`` is always called on an existing member,
+          with the new node as its argument. Check that your function works in that
+          direction.
+        - maintenance, rolling - refuse to stop a RabbitMQ node whose file of definitions
+          would overwrite the cluster's passwords, permissions, policies or parameters,
+          and a node that has a shared Mnesia table only in its memory. The refusal
+          prints the remedy and the override.
+        - maintenance, rolling - refuse to stop a member of etcd or RabbitMQ that
+          is stored under its pod's IP address. If your tasks keep the pods, name
+          the members in ``rolling_will_return``. For etcd, ``driver_config.update_peer_urls``
+          allows the stop too.
+        - maintenance, rolling - refuse to stop a node that runs CouchDB, because
+          nodes without volumes lost most documents. If each node has a lasting volume,
+          add ``unchecked:*`` to ``policy.accept_loss``.
+        - membership - with a list that you write too, a running node of a mesh stays
+          as a ``guest`` unless the state has seen it listed, so a checkout that was
+          not pulled no longer disconnects a colleague's new node. To remove a guest,
+          name it in ``converge_remove``. If your runs keep no state and should prune
+          running nodes, set ``policy.prune_live`` to ``true``, which also prunes
+          nodes that run Horde.
+        - membership, maintenance, converge - in an AWX job, a task that names a topology
+          in your own play fails before its first change unless it can read a lasting
+          state. It used to ignore the schedule's pause. Give the template the schedule's
+          state and credential, or set ``topology_memory`` to ``false``.
+        - membership_plan filter - it prunes a running node of a mesh only if ``policy.prune_live``
+          is ``true``, whatever the source.
+        - nodes inventory - a topology is a host only in the collection's playbooks.
+          In your own plays, give the module or the role the option ``topology``.
+          For ``import_playbook``, a bastion or ``become``, set ``topology_hosts``
+          to ``true``, and write ``all:!topologies`` for your other plays. A role
+          for a bastion or with ``become`` also needs ``delegate_to``.
+        - nodes inventory - a topology without nodes has no group, and a play for
+          the group of a failed discovery finds no hosts. To fail such a run, set
+          ``ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true``. A group ``cluster_<topology>``
+          that already has your hosts is refused.
+        - nodes inventory - beside other inventories, a cluster file adds no host
+          and no group of nodes, and queries nothing. For ``cluster_<topology>``,
+          ``compose``, ``filters``, ``groups`` or ``keyed_groups``, set ``discover``
+          to ``true``. Every node is then in ``all``, and a machine has its ``node_``
+          variables in every play.
+        - nodes inventory - each topology is stored in an empty group, ``selfheal_topology_<name>``.
+          A template that takes a host from every group must skip the empty groups.
+        - nodes inventory - in the collection's playbooks, a ``constructed`` inventory
+          that follows the cluster file sees the topologies' hosts, and can fail with
+          ``strict``. Pass the cluster file last, or rename it to sort last.
+        - nodes inventory - your own plays have no ``groups.topologies`` and no ``hostvars``
+          of a topology. List the names yourself, or set ``topology_hosts`` to ``true``.
+          Run an ad hoc command on ``localhost``, with the argument ``topology``.
+        - nodes lookup - in a play for servers, the lookup no longer applies its task's
+          ``environment``, and fails if that could select another cluster. Add ``delegate_to``
+          with ``localhost``.
+        - pause playbook - also reaches a schedule that lists mostly the same nodes
+          under another topology name, and fails if it cannot. Run it as root or as
+          the schedule's user, or set ``paused_until`` in the schedule's topology.
+        - report role - after the role ``converge`` in a play for other hosts, the
+          page and the metrics have the topology's name instead of the host's. Update
+          any alert that selects a host's name, such as ``localhost``, in the label
+          ``topology``.
+        - rolling playbook - refuses to start if a task may reboot a machine whose
+          members can never all stop. It only warned. Restart only the service, or
+          skip these members.
+        - rolling playbook - refuses to stop a member if a schedule of the cluster
+          uses another state, because that schedule could remove the member. Share
+          the schedule's state, or pause the schedule for longer than ``rolling_wait_timeout``
+          plus ``rolling_expires_after``. The error has the command. The module ``maintenance``
+          only warns.
+        - schedule role - refuses to replace a schedule with one that heals none of
+          its clusters. A copy of ``schedule.yml`` for staging silently replaced the
+          schedule of production. Set another ``schedule_name``, or first use ``schedule_state=absent``.
+      bugfixes:
+        - A task whose topology needs a cluster file that the run lacks, as in another
+          AWX project, names that cause.
+        - Templates in the options of a task or of the role see the variables of the
+          play's host, so a limit such as ``prune`` is not lost.
+        - '``node``, ``converge_remove``, ``rolling_skip`` and ``will_return`` accept
+          a member''s address, and any name that the inventory has for its host. A
+          name that matches members on several machines is an error.'
+        - '``node``, ``converge_remove``, ``rolling_skip`` and ``will_return`` no
+          longer accept a short name that also fits another inventory host.'
+        - check, converge, status - fail if one of several cluster files cannot be
+          read. They still work on the other files.
+        - command and inventory strategies - refuse UTF-16 that ends within a character,
+          or that is followed by another encoding.
+        - command and static strategies - accept ``#`` comments in a list with one
+          node per line. ``command`` also reads UTF-16.
+        - converge role - with the strategy ``free``, the hook ``on_event`` gets each
+          event once.
+        - converge, status - a large fleet no longer reads all stored states every
+          second. A run still reads them before it changes the cluster, to obey a
+          pause under another topology's name. With the state in Kubernetes, a loop
+          can take a minute to see such a pause.
+        - erlang driver - a custom ``connect`` is now always called on an existing
+          member, with the new node as its argument. It was called on either end,
+          so a function that erases the joining node could erase members.
+        - erlang driver - for dead nodes in a Mnesia schema, prints the one call that
+          removes them, or names the tables of which they may hold the only copy.
+          It advised stopping Mnesia on a deleted pod.
+        - inventory strategy - reads hosts files in UTF-16, or with a byte order mark.
+        - kubernetes strategy - a member of etcd, RabbitMQ, Redis or another member
+          table stays while its pod is Pending, so that it can return with its volume.
+          ``converge_remove`` still removes it.
+        - maintenance, rolling - a member of etcd, Redis, MongoDB or Patroni does
+          not stop while it serves a backup or a full copy.
+        - maintenance, rolling - a member that was ready before its maintenance is
+          back only when the source calls it ready again. A pod counted as back as
+          soon as it was linked, which could leave an application without a ready
+          pod.
+        - maintenance, rolling - an etcd member that returns at a new address is back
+          only when its peer URL is corrected. Restarting all members in that way
+          left them without links.
+        - maintenance, rolling - an unlisted member whose host name no longer resolves
+          is queried where the source last had it, as in ``converge``.
+        - maintenance, rolling - warn if an ejabberd member holds the only running
+          replica of a table.
+        - membership - ``remove`` accepts the name of the pod in which a member ran,
+          also after the pod was deleted.
+        - membership - a run by hand that no member has answered no longer puts the
+          schedule's node list behind its own.
+        - membership - a topology that has never read its cluster, as with a wrong
+          cookie, no longer keeps other topologies from removing its nodes for a day.
+        - nodes inventory - a cluster file no longer changes other plays. It could
+          run a play for a missing group on the controller, put machines into a group
+          of ``constructed``, run ``all`` on the nodes if another inventory failed,
+          and hide ``host_vars`` that a play had written.
+        - nodes inventory - it looks up at most 100 host names of your inventory in
+          DNS.
+        - pause playbook - names the pause that it replaces or ends, and says "would"
+          in check mode.
+        - pause playbook - no longer claims to apply to, or fails because of, another
+          cluster's schedule whose topology has the same name. ``converge`` no longer
+          advises that schedule's cluster file, and ``maintenance`` no longer uses
+          its state. Run the role ``schedule`` again, so that it records which cluster
+          the schedule manages.
+        - paused_until - accepts times such as ``2099-01-24 8:00 UTC``, ``2099/1/24
+          8:00 pm`` and ``2099-01-24 08:00 +01``.
+        - paused_until - accepts zones such as ``America/New_York`` again, and refuses
+          a range such as ``22:00-2:00``.
+        - rabbitmq driver - a join keeps the cluster's name and tags. It replaced
+          them with those in the new node's configuration.
+        - rabbitmq driver - a join needs no ``policy.accept_loss`` for the users of
+          ``default_users``, or for a password that was set both on the node and in
+          the cluster. The cluster keeps its password, and the run warns.
+        - rabbitmq driver - a join no longer imports the new node's ``load_definitions``,
+          ``definitions.*`` or ``management.load_definitions`` into the cluster, which
+          undid changed passwords. A node whose local files differ from the cluster
+          now joins, with a warning.
+        - redis_cluster driver - a failover waits while the replica rewrites its append-only
+          file, and is refused if the replica has failed to create that file.
+        - redis_cluster driver - slots now move to a node without ``maxmemory``, if
+          it grows by at most a quarter or gets no fuller than the fullest primary.
+          A stock cluster refused every move of a key.
+        - rolling playbook - fails before the first stop if a later RabbitMQ member
+          has a refusal that cannot clear. It restarted the others, and then waited
+          for its timeout.
+        - schedule role - a Python warning of a source's command makes the list partial
+          in scheduled runs too, so no member is removed.
+        - schedule role - a failed installation leaves the previous schedule running.
+          In AWX, a mistyped Vault password, image or repository stopped it. So did
+          an object that Kubernetes rejected, a cron log that could not be created,
+          and a failed change between cron and systemd.
+        - schedule role - also refuses an installation that would miss a pause that
+          was set for the same nodes from another checkout.
+        - schedule role - in AWX, the workflow ``remove`` proposes a member that the
+          jobs refuse as ``never_listed``. Its preview, and the template ``status``,
+          get the defaults of ``schedule_awx_survey``.
+        - static strategy - no longer needs gigabytes of memory to refuse a huge name.
+        - static strategy - refuses a list on one line whose ``#`` comment has a semicolon,
+          because the comment may hide nodes.
+        - status playbook - the history no longer says that healing is paused after
+          the pause has ended, and shows separate incidents on separate lines. The
+          ``reason`` of a member's event is in the past tense.
+      minor_changes:
+        - The commands that a report prints have the run's own ``-e`` options, with
+          a placeholder for each value.
+        - The report prints the command that removes the guests, and the result ``removable``
+          includes them. The approval workflow in AWX does not propose them.
+        - converge - a removal that waits for its delay has a short message, and no
+          longer counts as refused in the table.
+        - converge - a scale-down beyond ``policy.max_prune`` advises no approval,
+          and has no event ``prune_refused``, while the nodes may still stop by themselves.
+        - converge role - a run without hooks or task files has three tasks, and a
+          failure prints its cause once.
+        - converge role - the option ``topology`` names the topology, as in the modules.
+        - converge, maintenance, membership - check mode stores nothing in the state.
+          It no longer starts or advances the delay before a removal, and a check
+          of a mistaken list claims no nodes. Runs of ``status`` still count towards
+          the delay.
+        - converge, rolling - one printed command accepts all doubts about a step,
+          always through ``converge_policy_override``. For a Redis shard, one command
+          removes the primary and its replicas. The result key ``overrides`` has ``risks``.
+        - dns and dns_srv strategies - an error that several nameservers or record
+          types share is reported once.
+        - docs - the tutorial for an application on your hosts covers staging and
+          production, with DNS, Vault and one schedule each.
+        - erlang driver - if a host runs a node with another basename, the message
+          begins with that, and gives the setting.
+        - erlang driver - if only some nodes reject the cookie or have another name,
+          the advice is to correct those nodes, not the topology.
+        - membership - ``ansible-doc`` is half as long, and has all options for Erlang
+          with DNS or Kubernetes, including ``config``. The other drivers' options
+          are on their pages of the manual, the other strategies' in ``nodes_info``,
+          and the shared result keys in ``membership_info``.
+        - membership_info - the result key ``source`` describes the source.
+        - nodes inventory - warns if a play, a hook or ``rolling_tasks`` uses hosts
+          or groups that the cluster file does not add, and names the remedy. A schedule
+          fails if its own playbook has a play for a topology that is not a host.
+        - report role - it shows the topologies for which the role ``converge`` has
+          run in a play for any hosts.
+        - schedule - the AWX credential for the state is called ``<schedule_name>
+          state``, and keeps its name and ID when its token is replaced, so your own
+          templates can use it. The role renames the credential of an existing schedule.
+        - schedule role - it refuses a ``schedule_playbook`` with a play that would
+          have no hosts.
+        - schedule role - its summary names the topologies that the schedule heals,
+          and those that it no longer heals.
+        - schedule role - with cron or a systemd timer, a run logs only its summary,
+          and one line if it has no news. Run the role again to get that.
+        - status playbook - lists each node of a mesh with its host or pod, its state
+          and the next step, under a heading that names the inventory and the source.
+          It prints the command that ends a pause. Of several clusters, a healthy
+          one gets only its row.
+      release_summary: A step that is known to do harm is refused, and ``status``
+        shows each node with its state and the next step. This release needs Python
+        3.15 and ansible-core 2.22. Read the porting guide before you upgrade.
+    fragments:
+      - ansible-as-it-is.yml
+      - awx-team-templates.yml
+      - claims-and-fleets.yml
+      - doubtful-input.yml
+      - guests-of-every-source.yml
+      - harmful-steps.yml
+      - ordinary-input.yml
+      - rabbitmq-join-and-mnesia.yml
+      - same-cluster.yml
+      - schedule-installation.yml
+      - short-reference.yml
+      - status-and-messages.yml
+      - summary.yml
+      - upgrade.yml
+    release_date: '2027-01-09'
   3.0.0-a1:
     changes:
       breaking_changes:
