@@ -18,6 +18,7 @@ from tests.harness.erlang.beam import COOKIE, Beam, beams, join, static_mesh
 
 CONVERGE = "selfheal.cluster.converge"
 STATUS = "selfheal.cluster.status"
+NO_PRUNES = {"prune": False, "scope": ["*@*"], "prune_live": True}
 HEADINGS = "TOPOLOGY  VERDICT  NODES  ISLANDS  UNREACHABLE  REFUSED  DONE"
 
 pytestmark = pytest.mark.extended
@@ -29,7 +30,7 @@ def _inventory(directory: Path, topologies: dict[str, Any]) -> str:
 
 def _topology(nodes: list[Beam], *others: str) -> dict[str, Any]:
     names = [*(node.name for node in nodes), *others]
-    return static_mesh(nodes, config={"nodes": names}, policy={"scope": ["*@*"]})
+    return static_mesh(nodes, config={"nodes": names}, policy={"scope": ["*@*"], "prune_live": True})
 
 
 @pytest.mark.parametrize("options", [{}, {"on_join": "hook.yml", "on_verdict": "hook.yml"}], ids=["", "task files"])
@@ -153,7 +154,7 @@ def test_each_problem_is_printed_only_once(ansible: Ansible, tmp_path: Path, way
     }
     with beams(3) as nodes:
         join(nodes[1:])
-        topology = {**_topology(nodes[:2], "app@127.0.0.99"), "policy": {"prune": False, "scope": ["*@*"]}}
+        topology = {**_topology(nodes[:2], "app@127.0.0.99"), "policy": NO_PRUNES}
         file = _inventory(tmp_path, {"chat": topology})
         run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
     for fact in ("chat: no answer from app@127.0.0.99: ", f"chat: refused to prune {nodes[2].name}: prune_off: "):
@@ -175,7 +176,7 @@ def test_check_shows_problem_nodes_and_refused_prunes_when_display_ok_hosts_is_o
 ) -> None:
     with beams(2) as nodes:
         join(nodes)
-        topology = {**_topology(nodes[:1], "app@127.0.0.99"), "policy": {"prune": False, "scope": ["*@*"]}}
+        topology = {**_topology(nodes[:1], "app@127.0.0.99"), "policy": NO_PRUNES}
         file = _inventory(tmp_path, {"chat": topology})
         run = ansible.playbook("selfheal.cluster.check", "-i", file, ANSIBLE_DISPLAY_OK_HOSTS="false")
     (line,) = (line for line in run.stdout.splitlines() if line.startswith("chat: "))
