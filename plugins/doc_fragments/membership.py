@@ -196,7 +196,7 @@ policy.prune_live:
     Horde and guests, which the state has never seen listed.
 policy.prune_unauthoritative:
   - Whether to prune although the source may miss running nodes, as V(gossip) may. It also lets a schedule with a
-    written list remove a running member that no list has had.
+    written list remove a running member that it has never seen listed.
 policy.scope:
   - Patterns for the members that may be pruned. If it is not set, it is C(<node_basename>@*), or all members of a
     member table. A mesh without a basename then has no prunes.

@@ -40,7 +40,7 @@ options:
     type: bool
     default: false
   driver_override:
-    description: Keys of O(driver_config) to change for this run. It takes switches, whole numbers and C(lost).
+    description: Keys of O(driver_config) to change for this run. Only booleans, integers and C(lost) are accepted.
     type: dict
   fail_on:
     description:

@@ -9,13 +9,18 @@ from typing import NamedTuple
 
 from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
-from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES
+from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code, Finding
 from ...module_utils._model.reasons import Reason, Verdict
+from ...module_utils._model.stages import HOST_IS_UP
 from ...module_utils._results.findings import is_repeated_by_refusal
 from ...module_utils._results.operations import verb_for_action
 from .markup import format_time
 from .topology_result import ActionRow, TopologyResult
 from .words import describe_reason
+
+DELETE_IF_GONE = "If its host is gone, delete it from the source"
+_SILENT_HOST_CODES = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.NAME_NOT_RESOLVED)
+_NETWORK_CODES = (*_SILENT_HOST_CODES, Code.PORT_CLOSED)
 
 
 class Message(NamedTuple):
@@ -42,10 +47,26 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
     refused = {row.node for row in result.refusals_to_show if row.reason == Reason.OTHER_CLUSTER}
     for one in result.unreachable_findings:
         if (with_fatal or not one.is_fatal) and not is_repeated_by_refusal(one, refused):
-            tried = "" if failed.isdisjoint(one.nodes) else " (a member also failed to connect)"
+            # Only a fault of the network could be between the controller and the node alone.
+            is_tried = one.code in _NETWORK_CODES and not failed.isdisjoint(one.nodes)
+            tried = " (a member also failed to connect)" if is_tried else ""
             subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
             subject = "cannot use" if one.code in OUTSIDE_CODES else subject
-            yield Message(f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}", one.nodes)
+            text = f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}"
+            is_stale = not one.remedy and all(may_be_stale(name, one, result) for name in one.nodes)
+            yield Message(f"{text}. {DELETE_IF_GONE}" if is_stale else text, one.nodes)
+
+
+def may_be_gone(finding: Finding, result: TopologyResult) -> bool:
+    """Return True if nothing came from a node's host, although other nodes of its mesh respond."""
+    is_silent = finding.code in _SILENT_HOST_CODES and not finding.cause.startswith(HOST_IS_UP)
+    return is_silent and bool(result.views) and not result.keeps_table
+
+
+def may_be_stale(name: str, finding: Finding, result: TopologyResult) -> bool:
+    """Return True if the source may list a host that no longer exists. Kubernetes drops such a pod by itself."""
+    is_outside = name in result.desired and name not in result.members
+    return is_outside and may_be_gone(finding, result) and name not in result.data["source"]["pods"]
 
 
 def refusal_problems(result: TopologyResult) -> Iterator[Message]:

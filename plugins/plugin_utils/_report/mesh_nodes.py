@@ -9,7 +9,7 @@ from ...module_utils._model.findings import NO_ANSWER_CODES, Code
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Reason
 from ...module_utils._model.roster import FAILED, LEFT, MEMBER_EVENTS
-from ...module_utils._model.stages import HOST_IS_UP
+from .findings import DELETE_IF_GONE, may_be_gone, may_be_stale
 from .markup import format_time
 from .members import MemberRow
 from .topology_result import TopologyResult
@@ -17,7 +17,6 @@ from .words import BAD, GOOD, NOTICE, WARN, format_count
 
 _MOVES = (*MEMBER_EVENTS, "joined")
 _STOPPED = (Code.NOT_RUNNING, Code.PORT_CLOSED)
-_HOST_MAY_BE_GONE = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.NAME_NOT_RESOLVED)
 _KEPT: Mapping[str, str] = {
     Reason.GUEST: "a guest: this state has never seen it listed",
     Reason.NOT_READY: "not ready, so it is not connected",
@@ -77,13 +76,12 @@ class _NodeStates:
         found, since = self._causes[name], self._since(name)
         code = found.code
         cause = code.summary if isinstance(code, Code) and code.summary else "the node cannot be queried"
-        may_be_gone = code in _HOST_MAY_BE_GONE and not found.cause.startswith(HOST_IS_UP) and bool(self._main)
         if name in self._main:
-            outlook = ". If its host is down, the members will drop it" if may_be_gone else ""
+            outlook = ". If its host is down, the members will drop it" if may_be_gone(found, self._result) else ""
             return f"linked to the members, but from here {cause}{outlook}", WARN
         is_pod = name in self._result.data["source"]["pods"]
-        if may_be_gone and not is_pod:
-            return f"no answer{since}: {cause}. If its host is gone, delete it from the source", BAD
+        if may_be_stale(name, found, self._result):
+            return f"no answer{since}: {cause}. {DELETE_IF_GONE}", BAD
         if code in _STOPPED and found.cause:  # for example, the node runs under another name or on another port
             return f"not found{since}: {found.cause}", BAD
         if code in _STOPPED:

@@ -195,10 +195,9 @@ class ConnectionOpener:
         error.has_other_application = any(fnmatchcase(name, pattern) for name in found for pattern in patterns)
         has_basename = any(source.config.get("node_basename") for source in self._source.parts)
         if node.address and has_basename and not error.has_other_application:
-            error.remedy_on_node = error.remedy_on_node and f"{error.remedy_on_node}. {_SHARED_SOURCE}"
-            error.finding = replace(
-                error.finding, remedy=". ".join(filter(None, (error.finding.remedy, _SHARED_SOURCE)))
-            )
+            # If no node has the listed basename, the option would only hide that the basename is wrong.
+            remedy = error.remedy_on_node or error.finding.remedy
+            error.remedy_on_node = ". ".join(filter(None, (remedy, _SHARED_SOURCE)))
 
     def _advise_on_name(self, node: Node, error: UnreachableError) -> str:
         """Return the remedy for a listed node that may have another name, or an empty string."""

@@ -5,7 +5,7 @@
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.places import Place
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import TIME, finding, names, result
@@ -94,3 +94,18 @@ def test_large_cluster_lists_only_the_nodes_that_need_attention(healthy, alone, 
     shown = node_list(result([names(healthy), *([one] for one in names(alone, "new"))]))
     assert shown[2 + rows :] == notes
     assert sum("alone" in one for one in shown) == min(alone, 20)
+
+
+@pytest.mark.parametrize(
+    ("given", "is_advised"),
+    [
+        (failing("no_route"), True),
+        (failing("no_route", ["abc"]), False),
+        (failing("no_route", ()), False),
+        (failing("no_route", source={"pods": {"c": "chat-2"}}), False),
+        (failing("login_failed"), False),
+    ],
+)
+def test_line_below_the_table_advises_on_a_stale_entry(given, is_advised):
+    lines = detail_lines(parse_result("chat", given))
+    assert any(one.endswith("delete it from the source") for one in lines) == is_advised
