@@ -7,6 +7,7 @@ import os
 import subprocess
 from contextlib import suppress
 
+import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.history import history_lines
@@ -20,6 +21,7 @@ from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import RunsWithMemory
 
 
+@pytest.mark.extended
 def test_two_loops_deliver_each_event_once(controller, memory):
     with beams(4) as nodes, running(Receiver()) as receiver:
         project = Project(controller(), receiver)
@@ -37,6 +39,7 @@ def test_two_loops_deliver_each_event_once(controller, memory):
     assert receiver.posts == receiver.events
 
 
+@pytest.mark.extended
 def test_command_for_the_earlier_events_prints_them(memory):
     runs = RunsWithMemory(memory, Cluster(["app@a"]))
     for listed in [Discovery.failed(["SERVFAIL"]), ["app@a"]] * 5:

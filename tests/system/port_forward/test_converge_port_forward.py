@@ -134,6 +134,7 @@ def test_unreachable_unlisted_member_is_not_pruned(pods: Pods) -> None:
     assert lost_links(nodes[:3], but=[nodes[3]]) == {}
 
 
+@pytest.mark.extended
 def test_unreachable_pod_delays_the_run_by_only_one_timeout(pods: Pods) -> None:
     nodes, api = pods.nodes, pods.api
     api.hang(on="/chat-3/portforward")

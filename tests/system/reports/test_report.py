@@ -185,6 +185,7 @@ def test_status_page_is_written_even_if_the_only_topology_fails(
     assert ansible.playbook(CONVERGE, "-i", str(tmp_path / "app.cluster.yml")).code != 0
 
 
+@pytest.mark.extended
 def test_status_page_shows_a_topology_whose_ansible_host_is_unreachable(
     files: Files, chromium: Open, tmp_path: Path
 ) -> None:
@@ -271,6 +272,7 @@ def test_status_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(ch
     assert any("{{ 7 * 7 }}" in name for name in shown.texts(".nodes .name"))
 
 
+@pytest.mark.extended
 def test_metrics_stay_valid_if_names_contain_special_characters(files: Files) -> None:
     files.metrics.write_text(
         format_metrics([parse_result(HOSTILE + "\\", result([names(3)])), parse_result("plain", {})])

@@ -48,6 +48,7 @@ def test_outside_text_cannot_notify_the_whole_chat(hooked):
     assert hooked.receiver.posts == [{"text": "chat: left &lt;!channel>@10.0.0.1"}]
 
 
+@pytest.mark.extended
 @pytest.mark.runs("docs/examples/webhook")
 def test_chat_gets_one_message_when_trouble_begins_and_one_when_it_ends(hooked):
     run_after = partial(_chat_after, hooked)
@@ -76,6 +77,7 @@ def test_chat_gets_one_message_when_trouble_begins_and_one_when_it_ends(hooked):
     assert f'"member_left","node":"{nodes[2].name}","reason":"cookie rejected' in history.read_text()
 
 
+@pytest.mark.extended
 def test_chat_hears_of_each_failed_job_whose_state_does_not_last(hooked):
     _use_chat_hook(hooked)
     with beams(1) as nodes:
@@ -171,6 +173,7 @@ def test_balancer_follows_the_members_while_the_webhook_is_revoked(hooked):
         )
 
 
+@pytest.mark.extended
 def test_chat_hears_of_the_member_at_which_a_rolling_restart_gives_up(hooked):
     _use_chat_hook(hooked)
     with beams(3) as nodes:
@@ -205,6 +208,7 @@ def test_chat_hears_that_an_older_schedule_may_undo_a_removal(hooked):
         assert "older schedule" in _chat_after(hooked, 0) + _chat_after(hooked, 180)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("duration", ["0", "0.1"])
 def test_task_for_the_node_skips_the_events_without_a_host(hooked, duration):
     task = files(guide("hooks"))["hooks/node.yml"]

@@ -120,6 +120,7 @@ def test_loop_handles_discovery_changes_and_failures_without_reconnecting(
     assert COOKIE not in output
 
 
+@pytest.mark.extended
 def test_loop_reports_when_a_frozen_member_stops_and_resumes_responding(
     ansible: Ansible, tmp_path: Path, events: Events
 ) -> None:
@@ -143,7 +144,7 @@ def test_loop_reports_when_a_frozen_member_stops_and_resumes_responding(
     assert {("lost", other.name), ("back", other.name)} <= set(events.all)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_loop_reads_a_changed_cookie_file_again(ansible: Ansible, tmp_path: Path) -> None:
     file = tmp_path / "cookie"
     file.write_text("a-cookie-that-no-node-has")
@@ -177,6 +178,7 @@ def test_temporarily_missing_ca_file_does_not_end_the_loop(ansible: Ansible, tmp
             assert is_whole(nodes)
 
 
+@pytest.mark.extended
 def test_members_that_join_and_leave_do_not_leak_sockets(ansible: Ansible, tmp_path: Path, events: Events) -> None:
     with beams(3) as nodes, nameserver({QUERY: [node.address for node in nodes]}) as server:
         options = by_dns(server, nodes, events_file=str(tmp_path / "events"))
@@ -238,7 +240,7 @@ def test_invalid_loop_option_is_rejected_before_the_loop_starts(
     assert f"topology 'chat': {problem}" in run_.text
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("number", "packed"),
     [

@@ -91,7 +91,7 @@ def test_delegated_task_runs_on_the_controller_only_if_the_user_says_so(hooked, 
     assert (hooked.home / "ran").exists() == is_local
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_delegated_task_gets_the_connection_from_the_variables_beside_the_playbook(hooked):
     touch = {"ansible.builtin.raw": f"touch {hooked.home}/ran", "delegate_to": "web2", "ignore_unreachable": True}
     hooked.write("event.yml", [{"block": [touch, POST], "when": "converge_event.event == 'joined'"}])
@@ -104,7 +104,7 @@ def test_delegated_task_gets_the_connection_from_the_variables_beside_the_playbo
     assert (len(hooked.receiver.posts), (hooked.home / "ran").exists()) == (1, False)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.parametrize("hosts", ["web1", "localhost"])
 def test_hook_of_a_delegated_role_runs_where_the_role_does(hooked, hosts):
     hooked.write("event.yml", [{"ansible.builtin.raw": f"touch {hooked.home}/ran"}])
@@ -143,7 +143,7 @@ def test_members_are_read_after_a_slow_start_of_the_hooks_process(hooked):
     assert first["addresses"] == {node.name: node.address for node in nodes}
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_event_is_repeated_if_the_refresh_of_the_inventory_drops_its_topology(hooked):
     drop = f"cd {hooked.home}; [ ! -e drop ] || {{ rm drop; sed -i 's/ chat:/ other:/' app.cluster.yml; }}"
     hooked.write("hosts.sh", f"""#!/bin/sh\n{drop}\necho '{{"_meta": {{"hostvars": {{}}}}}}'\n""")
@@ -190,7 +190,7 @@ def test_events_survive_a_failing_receiver_and_a_killed_loop_and_two_loops_deliv
     assert receiver.posts == receiver.events
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_loop_posts_trouble_once_while_it_cannot_write_its_state(hooked):
     def read_timers():
         return json.loads(file.read_text())["troubles"][0]
@@ -215,7 +215,7 @@ def test_loop_posts_trouble_once_while_it_cannot_write_its_state(hooked):
     assert len(hooked.receiver.named("trouble_")) == 2
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_hanging_hook_delays_no_join_and_no_other_hook_and_is_stopped(hooked):
     hooked.write("hang.yml", [{"ansible.builtin.raw": "echo $$ >~/{{ inventory_hostname }}.pid; exec sleep 600"}])
     with beams(7) as nodes:

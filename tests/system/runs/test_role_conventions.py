@@ -63,6 +63,7 @@ def test_error_line_and_rescue_section_have_the_cause(hooked: Project) -> None:
     assert all("the list is away" in text for texts in (errors(run), *shown(run)) for text in texts), run.output
 
 
+@pytest.mark.extended
 def test_error_line_has_the_cause_if_the_discovery_for_task_files_cannot_start(hooked: Project) -> None:
     define_task_files(hooked, {"debug": {}})
     with (hooked.home / "app.cluster.yml").open("a") as file:
@@ -116,6 +117,7 @@ def test_role_obeys_ignore_unreachable(hooked: Project) -> None:
         assert shown(hooked.run(*remote, playbook=plays).ok()) == [True]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("keywords", [{"strategy": "free"}, {"run_once": True}], ids=["free", "run_once"])
 def test_tag_of_the_role_selects_its_hooks_too(hooked: Project, keywords: dict[str, Any]) -> None:
     hooked.write("joined.yml", [show("converge_event.event")])

@@ -105,7 +105,7 @@ def test_role_and_playbook_wait_for_nodes_on_request(hooked):
         assert "(wait_timeout)" in hooked.run("-e", "topology_wait_timeout=1").text
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_loop_in_a_play_for_servers_delivers_its_events_at_once(hooked):
     with beams(2) as nodes:
         hooked.define(nodes)
@@ -139,7 +139,7 @@ def test_variable_called_topology_outside_the_call_is_the_users_own(hooked):
         )
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_report_shows_each_topology_that_the_role_has_run_for(hooked):
     each = {"include_role": {"name": ROLE["role"]}, "vars": {"topology": "{{ item }}"}, "loop": ["chat", "shop"]}
     report = {"import_role": {"name": "selfheal.cluster.report"}, "vars": {"report_page": f"{hooked.home}/page.html"}}
@@ -188,7 +188,7 @@ def test_call_with_the_names_of_two_topologies_is_refused(hooked):
         assert (run.code, "topology is 'chat', but topology_name is 'shop'" in run.text) == (2, True)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_each_event_is_delivered_once_if_the_hosts_do_not_wait_for_each_other(hooked):
     with beams(2) as nodes:
         hooked.define(nodes)

@@ -25,6 +25,7 @@ def run_tasks(ansible: Ansible, tasks: list[dict[str, Any]], *arguments: str, **
     return ansible.playbook([play], *arguments)
 
 
+@pytest.mark.extended
 def test_role_in_a_tagged_loop_uses_the_item_of_that_loop(ansible: Ansible, tmp_path: Path) -> None:
     task = {"include_role": {"name": SCHEDULE, "apply": {"tags": "heal"}}, "loop": ["blue"], "tags": "heal"}
     kubernetes = {"kubernetes_namespace": "ops", "kubernetes_image": IMAGE, "kubernetes_output": "{{ item }}"}
@@ -50,6 +51,7 @@ def test_rescue_section_gets_the_cause_of_an_invalid_secret(ansible: Ansible) ->
     assert "schedule_secrets: COOKIE: must be a non-empty string" in json.dumps(run.results[-1])
 
 
+@pytest.mark.extended
 def test_healthy_installation_needs_few_tasks(tmp_path: Path) -> None:
     with scheduler(tmp_path, backend="cron") as schedule:
         schedule.inventory(chat=static("a@127.0.0.1"))

@@ -109,7 +109,7 @@ def test_hook_runs_a_script_although_dev_shm_forbids_that_and_the_advised_state_
         assert "whole" in host.read(f"{HOME}/output")
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_job_on_a_full_disk_heals_the_mesh_and_posts_trouble(schedule: Scheduler) -> None:
     host = schedule.host
 

@@ -71,6 +71,7 @@ def test_trial_fails_until_the_hooks_secret_has_the_schedules_vault_password(tmp
             assert "a-secret-url" not in run.output
 
 
+@pytest.mark.extended
 def test_systemd_service_runs_the_project(tmp_path: Path) -> None:
     with scheduler(tmp_path, backend="systemd", **OPTIONS) as schedule, beams(3) as nodes:
         write_project(tmp_path, project_files(nodes))

@@ -213,6 +213,7 @@ def test_erlang_systems(driver: str, authorities: Sequence[CertificateAuthority]
         assert subject.run(changes=True)["verdict"] == "whole"
 
 
+@pytest.mark.extended
 def test_erlang_with_tls(authorities: Sequence[CertificateAuthority], tmp_path: Path) -> None:
     authority, other = authorities
     settings = iter([NodeTls(authority), NodeTls(authority, signer=other)])
@@ -225,6 +226,7 @@ def test_erlang_with_tls(authorities: Sequence[CertificateAuthority], tmp_path: 
         assert not any(node.ups() for node in nodes)
 
 
+@pytest.mark.extended
 def test_erlang_with_long_and_short_names(monkeypatch: pytest.MonkeyPatch) -> None:
     hosts = iter(["long.test", "short"])
 
@@ -243,6 +245,7 @@ def test_erlang_with_long_and_short_names(monkeypatch: pytest.MonkeyPatch) -> No
         subject.expect_between("wrong_identity", nodes[0].name, nodes[1].name, text, changes=True)
 
 
+@pytest.mark.extended
 def test_erlang_node_that_is_set_up_for_one_machine() -> None:
     """The node is named app@127.0.0.1, and listens on only one of the addresses at which its epmd responds."""
     (other,) = loopback_addresses(1)
@@ -266,6 +269,7 @@ def wait_listening(member: Member) -> None:
     wait_until(lambda: is_listening(member.address, member.port), 60, f"{member.name} to listen")
 
 
+@pytest.mark.extended
 def test_etcd(authorities: Sequence[CertificateAuthority]) -> None:
     authority, other = authorities
     with etcds(3, authority) as members, etcds(1, authority) as (foreign,):
@@ -298,6 +302,7 @@ def test_etcd(authorities: Sequence[CertificateAuthority]) -> None:
         subject.expect("login_failed", subject.names[:2], "password", subject.nodes[:2], username="root", password="no")
 
 
+@pytest.mark.extended
 def test_etcd_with_peer_tls(authorities: Sequence[CertificateAuthority]) -> None:
     """A member that restarts with such a fault reaches no peer, and so does not reply to the driver either."""
     authority, other = authorities
@@ -332,6 +337,7 @@ def test_etcd_with_peer_tls(authorities: Sequence[CertificateAuthority]) -> None
         subject.expect("unresponsive", [first.name, last.name], "kv3 has a peer certificate from 'CN=another CA'")
 
 
+@pytest.mark.extended
 def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
     authority, other = authorities
     tls = client_tls(authority)
@@ -394,6 +400,7 @@ def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
         subject.expect_between("tls_failed", replica.name, first.name, "set tls-replication yes on the replica")
 
 
+@pytest.mark.extended
 def test_redis_nodes_that_cannot_join() -> None:
     with empty_nodes(3) as nodes:
         subject = Subject("redis_cluster", [{"name": one.name, "address": one.address} for one in nodes], create=True)

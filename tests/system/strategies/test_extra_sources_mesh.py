@@ -193,7 +193,7 @@ def test_secret_of_one_source_is_masked_in_the_message_of_another(ansible, tmp_p
             assert api.token not in done.output
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_loop_watches_and_polls_every_source(ansible, tmp_path, zone, web, workers):
     zone.remove(WORKER)
     zone.set_addresses(WEB, addresses(web[:2]))
@@ -216,7 +216,7 @@ def test_loop_watches_and_polls_every_source(ansible, tmp_path, zone, web, worke
     assert {one["event"] for one in events_in(events)} == {"joined"}
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_loop_waits_only_once_for_a_source_that_hangs(ansible, tmp_path, zone, web, workers):
     """Nothing polls a command between the rounds, so only its recovery can start the round that joins the worker."""
     zone.set_addresses(WEB, addresses(web[:2]))

@@ -54,7 +54,7 @@ def test_every_example_directory_has_a_test() -> None:
     assert examples - {source for source, *_selectors in _declarations()} == set()
 
 
-@pytest.mark.parametrize("page", ["quickstart", "start_application", "start_rabbitmq", "existing_inventory"])
+@pytest.mark.parametrize("page", ["quickstart", "start_application", "start_rabbitmq"])
 def test_ci_follows_a_page_for_new_users_up_to_systemd(page: str) -> None:
     in_ci = _declared(only_in_ci=True)
     for block in guide(page):
