@@ -74,7 +74,8 @@ def test_wiped_node_regains_its_replicas_even_if_metadata_changes_before_the_joi
 
         monkeypatch.setattr(MembershipChanger, "perform_action", make_late)
         result = heal(members, tmp_path)
-        if "returned no member list" in text_of(result):  # the change has restarted the node's Khepri at that moment
+        # The change may restart the node's Khepri at that moment, or make it follow the cluster's leader.
+        if any(cause in text_of(result) for cause in ("returned no member list", "leader of its own Khepri store")):
             wait_until(lambda: heal(members, tmp_path)["verdict"] == "whole", 120, "a later run to join the node")
         assert all(node.members() == everyone for node in members), result["warnings"]
         result = heal(members, tmp_path)
