@@ -7,7 +7,7 @@ import sys
 import uuid
 import zipfile
 
-from tests.harness.ansible.command import Ansible
+from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.ansible.forked import FAST_START
 from tests.harness.processes import run_command
 
@@ -48,3 +48,19 @@ def test_code_in_a_zip_file_is_compiled_once_for_all_processes(tmp_path):
     command = [sys.executable, "-c", "import sys; sys.path.append('payload.zip'); import packed"]
     first, second = (run_command(command, cwd=tmp_path, env=FAST_START) for _ in range(2))
     assert ("SyntaxWarning" in first.stderr, second.stderr, second.returncode) == (True, "", 0)
+
+
+def test_module_is_packed_once_for_all_processes_until_a_file_of_its_collection_changes(ansible, tmp_path):
+    plugins = tmp_path / "ansible_collections/own/sample/plugins"
+    for directory in ("modules", "module_utils"):
+        (plugins / directory).mkdir(parents=True)
+    (plugins / "modules/show.py").write_text("#!/usr/bin/python\nfrom ..module_utils import printing\nraise SystemExit")
+
+    def run(word):
+        (plugins / "module_utils/printing.py").write_text(f"""print('{{"word": "{word}"}}')""")
+        ansible.environment["ANSIBLE_COLLECTIONS_PATH"] = str(tmp_path)
+        done = ansible.task("own.sample.show", "-vvvvv", unused=True).ok()
+        return result_of(done)["word"], "Including module_utils file" in done.output
+
+    first, second = uuid.uuid4().hex, uuid.uuid4().hex
+    assert [run(first), run(first), run(second)] == [(first, True), (first, False), (second, True)]

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Saves a third of the CPU time of an Ansible process in the tests. Python runs it at startup, from ``PYTHONPATH``.
+"""Saves much of the CPU time of an Ansible process in the tests. Python runs it at startup, from ``PYTHONPATH``.
 
-Ansible compiles collections and modules again in every process, so the compiled code is kept on disk.
+Ansible compiles collections and modules again in every process, and searches again for the files that a module
+imports, which takes seconds for one of ours. Both results are kept on disk, under a hash of their sources.
 """
 
 import atexit
@@ -13,6 +14,7 @@ import hashlib
 import marshal
 import os
 import sys
+from importlib.machinery import PathFinder
 from types import CodeType
 
 _CACHE = os.path.normpath(f"{__file__}/../../../../../.build/compiled")
@@ -41,6 +43,51 @@ def _renamed(code, filename):
     return code.replace(co_filename=filename, co_consts=constants)
 
 
+def _remembering(pack):
+    """Wrap Ansible's ``recursive_finder``, which adds the files that a module imports to its zip file."""
+    import pickle
+    from pathlib import Path
+
+    from ansible._internal._datatag._tags import Origin
+    from ansible.release import __version__
+
+    def pack_or_load(name, module_fqn, module_data, zf, date_time, extension_manager):
+        digest = hashlib.sha256(repr((__version__, module_fqn, extension_manager.module_names)).encode() + module_data)
+        if module_fqn.startswith("ansible_collections."):
+            library = Path(Origin.get_tag(module_data).path).parents[1] / "module_utils"
+            for file in sorted(library.rglob("*.py")):
+                digest.update(bytes(file.relative_to(library)) + file.read_bytes())
+        path = Path(_CACHE, digest.hexdigest())
+        if path.exists():
+            metadata, files = pickle.loads(path.read_bytes())
+            for file, content in files.items():
+                zf.writestr(file, content)
+        else:
+            metadata = pack(name, module_fqn, module_data, zf, date_time, extension_manager)
+            _store(path, pickle.dumps((metadata, {file: zf.read(file) for file in zf.namelist()})))
+        return metadata
+
+    return pack_or_load
+
+
+class _PackerFinder:
+    """Wraps the packer once Ansible imports it. An earlier import would read Ansible's configuration."""
+
+    @staticmethod
+    def find_spec(name, path, target=None):
+        if name != "ansible.executor.module_common":
+            return None
+        spec = PathFinder.find_spec(name, path)
+        execute = spec.loader.exec_module
+
+        def exec_module(module):
+            execute(module)
+            module.recursive_finder = _remembering(module.recursive_finder)
+
+        spec.loader.exec_module = exec_module
+        return spec
+
+
 def _store(path, data):
     unfinished = f"{path}.{os.urandom(8).hex()}"
     try:
@@ -54,5 +101,6 @@ def _store(path, data):
 
 
 builtins.compile = _compile_or_load
+sys.meta_path.insert(0, _PackerFinder)
 gc.set_threshold(200_000)
 atexit.register(gc.freeze)  # a process that exits need not search its objects for cycles
