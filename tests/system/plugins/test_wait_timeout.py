@@ -72,15 +72,15 @@ def test_first_deploy_waits_only_for_the_nodes_of_the_current_host(ansible: Ansi
         assert "a real run would connect or wait" in predicted.text
 
         with _while_waiting(ansible, lambda: [node.restart() for node in nodes[:2]]):
-            run = _play(ansible, hosts, {**options, "wait_timeout": "{{ 1 if 'web3' in ansible_play_batch else 30 }}"})
+            run = _play(ansible, hosts, {**options, "wait_timeout": "{{ 6 if 'web3' in ansible_play_batch else 30 }}"})
             assert run.of("proxy", MEMBERSHIP)["verdict"] == "no_node_answers", run.output
             results = [run.of(host, MEMBERSHIP) for host in hosts]
             assert ["msg" in one for one in results] == [False, False, False, True], run.output
             assert sum(len(one["connected"]) for one in results) == 1
-            assert f"not connected after 1 s (wait_timeout): {nodes[2].name} on web3: " in results[3]["msg"]
+            assert f"not connected after 6 s (wait_timeout): {nodes[2].name} on web3: " in results[3]["msg"]
             assert "Connection refused" in results[3]["msg"]
             assert (results[3]["missing"], results[3]["extra"]) == ([nodes[2].name], [])
-            assert f"waiting up to 1 s: {nodes[2].name} on web3" in run.stderr
+            assert f"waiting up to 6 s: {nodes[2].name} on web3" in run.stderr
             assert not any(key.startswith("_wait") for one in results for key in one)
 
 
@@ -213,6 +213,7 @@ def test_first_deploy_awaits_each_host_as_dns_begins_to_list_it(ansible: Ansible
         assert is_whole(nodes)
 
 
+@pytest.mark.extended
 def test_first_deploy_does_not_warn_of_the_nodes_of_later_hosts(ansible: Ansible) -> None:
     with beams(2) as nodes:
         nodes[1].kill()
