@@ -20,20 +20,35 @@ from tests.harness.paths import ROOT
 
 pytestmark = pytest.mark.long
 write = partial(inventories.write, topology_hosts=True, discover=True)
+SAME_PATH = pytest.mark.extended(
+    covered_by=(
+        "test_invalid_topology_stays_in_the_inventory_and_does_not_hide_other_topologies",
+        "test_invalid_topology_option_is_an_error",
+    )
+)
 
 
 @pytest.mark.parametrize(
     ("broken", "expected"),
     [
-        pytest.param({"strategy": "foo"}, "strategy: 'foo' is unknown", id="strategy"),
+        pytest.param({"strategy": "foo"}, "strategy: 'foo' is unknown", id="strategy", marks=SAME_PATH),
         pytest.param({}, "strategy: is required", id="no strategy"),
         pytest.param("static", "not a dictionary of options", id="no dictionary"),
         pytest.param({"strategy": "static", "config": {"nodes": ["x@"]}}, "config.nodes[0]: 'x@'", id="node name"),
-        pytest.param({"strategy": "static", "config": {"nods": []}}, "config.nods: is not an option", id="sub-option"),
+        pytest.param(
+            {"strategy": "static", "config": {"nods": []}},
+            "config.nods: is not an option",
+            id="sub-option",
+            marks=SAME_PATH,
+        ),
         pytest.param(static("a@h", drivr="erlang"), "drivr: is not an option", id="option"),
-        pytest.param(static("a@h", policy={"prun": True}), "policy.prun: is not an option", id="policy"),
-        pytest.param(static("a@h", on_jion="x.yml"), "on_jion: is not an option", id="task file"),
-        pytest.param(static("a@h", facts={"transient": True}), "facts.transient: is not an option", id="facts"),
+        pytest.param(
+            static("a@h", policy={"prun": True}), "policy.prun: is not an option", id="policy", marks=SAME_PATH
+        ),
+        pytest.param(static("a@h", on_jion="x.yml"), "on_jion: is not an option", id="task file", marks=SAME_PATH),
+        pytest.param(
+            static("a@h", facts={"transient": True}), "facts.transient: is not an option", id="facts", marks=SAME_PATH
+        ),
         pytest.param({"strategy": "dns", "config": {"port": "x"}}, "'x'", id="type"),
         pytest.param({"strategy": "static", "config": {"nodes": "{{ nowhere }}"}}, "nowhere", id="undefined"),
     ],
@@ -137,21 +152,22 @@ def test_invalid_topology_name_and_group_name_clash_are_reported(ansible: Ansibl
     assert data["cluster_x_y"]["hosts"] == ["x-y.b@h"]
 
 
-@pytest.mark.parametrize("name", ["all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1", "", "a:b"])
 @pytest.mark.isolated
-def test_reserved_or_invalid_topology_name_affects_no_other_inventory_host(
-    ansible: Ansible, tmp_path: Path, name: str
-) -> None:
-    write(tmp_path, {name: static(), "chat": static("a@h"), "zebra": static()})
-    (tmp_path / "hosts.yml").write_text("servers: {hosts: {h1: {}}}")
-    run, data = list_inventory(ansible, tmp_path)
-    assert run.text.count(f"topology {name!r}: ") == run.text.count("topology '")
-    assert f"topology {name!r}: the name must be" in run.text
-    assert data["topologies"]["hosts"] == ["chat", "zebra"]
-    hostvars = data["_meta"]["hostvars"]
-    assert "h1" not in hostvars
-    assert [host for host, variables in hostvars.items() if "topology_problem" in variables] == []
-    assert "ansible_connection" not in hostvars["chat.a@h"]
+def test_reserved_or_invalid_topology_name_affects_no_other_inventory_host(ansible: Ansible, tmp_path: Path) -> None:
+    """The names share one test, because each isolated test starts its own pytest."""
+    place = tmp_path / "inventory"
+    place.mkdir()
+    (place / "hosts.yml").write_text("servers: {hosts: {h1: {}}}")
+    for name in ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1", "", "a:b"):
+        write(place, {name: static(), "chat": static("a@h"), "zebra": static()})
+        run, data = list_inventory(ansible, place)
+        assert run.text.count(f"topology {name!r}: ") == run.text.count("topology '")
+        assert f"topology {name!r}: the name must be" in run.text
+        assert data["topologies"]["hosts"] == ["chat", "zebra"]
+        hostvars = data["_meta"]["hostvars"]
+        assert "h1" not in hostvars
+        assert [host for host, variables in hostvars.items() if "topology_problem" in variables] == []
+        assert "ansible_connection" not in hostvars["chat.a@h"]
 
 
 @pytest.mark.isolated

@@ -73,8 +73,8 @@ def test_play_for_staging_never_heals_production(ansible):
     ids=["group", "default", "vars", "indirect", "vars_from", "group_names"],
 )
 def test_variable_of_the_plays_host_that_differs_is_refused_unless_it_is_declared(ansible, chat, files):
-    for task in (LIST, LOOKUP):
-        assert "for the host web1. Nothing was changed" in run(ansible, chat, files, task).text
+    refused = run(ansible, chat, files, LIST, LOOKUP, ignore_errors=True)
+    assert ["for the host web1. Nothing was changed" in str(one["result"]) for one in refused.results] == [True] * 2
     assert len(listed(run(ansible, {**chat, "own_variables": ["stage", "zone"]}, files, LIST, LOOKUP))) == 2
 
 

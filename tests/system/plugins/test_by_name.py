@@ -53,7 +53,14 @@ def test_task_heals_on_the_controller_and_obeys_the_pause_of_the_playbook(ansibl
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("options", [{}, {"memory": "none"}, {"lock_timeout": 0, "fail_on": ["busy"]}])
+@pytest.mark.parametrize(
+    "options",
+    [
+        pytest.param({}, marks=pytest.mark.extended(covered_by="test_ten_hosts_cause_one_change")),
+        {"memory": "none"},
+        {"lock_timeout": 0, "fail_on": ["busy"]},
+    ],
+)
 def test_ten_hosts_cause_one_change(ansible: Ansible, options: dict[str, Any]) -> None:
     with beams(3) as nodes:
         chat = {"chat": static_mesh(nodes, **options)}
@@ -162,7 +169,7 @@ def test_become_of_the_play_does_not_select_another_state(ansible: Ansible) -> N
     assert "Set topology_hosts: true in the cluster file, and add delegate_to: chat" in play(ansible, LISTS, task).text
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_handwritten_topology_uses_the_connection_of_the_play(ansible: Ansible) -> None:
     with beams(2) as nodes:
         chat = {f"topology_{key}": value for key, value in static_mesh(nodes).items()}
@@ -187,7 +194,7 @@ def test_maintenance_with_a_record_on_each_server_stops_one_member_at_a_time(ans
         assert "WARNING" not in play(ansible, LISTS, advised, servers=2, serial=1).ok().output
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_error_of_fail_on_has_the_cause(ansible: Ansible) -> None:
     with beams(2) as nodes:
         nodes[1].kill()

@@ -125,6 +125,7 @@ def test_task_keywords_that_affect_execution_force_normal_module_execution(
     assert times_packed(play(ansible, task, vars={"home": str(ansible.home)})) > 0
 
 
+@pytest.mark.extended
 def test_task_keywords_that_do_not_affect_execution_keep_the_task_in_process(
     ansible: Ansible, nodes: list[Beam]
 ) -> None:

@@ -17,12 +17,21 @@ RESULT = {"set_fact": {"refused": "{{ converge_result.refused }}"}}
 OF_FILE = {"absent_for": 0, "prune_live": True, "scope": ["app@*"], "confirmation_interval": 0.1}
 KEEP = {"topology_policy": {"prune": False}}
 OTHER = {"topology_policy": {"max_prune": 2, "protect": ["10.9.9.9"], "prune": None}}
+PLACES = ("all", "directory", "file", "host_vars", "include", "role", "block", "module_defaults", "extra")
 
 
 @pytest.fixture(scope="module")
 def nodes():
     """Yield a mesh whose last node is not listed."""
     with beams(3) as started:
+        join(started)
+        yield started
+
+
+@pytest.fixture
+def large_mesh():
+    """Yield a mesh of two listed nodes, an unlisted node for each of ``PLACES``, and one more."""
+    with beams(len(PLACES) + 3) as started:
         join(started)
         yield started
 
@@ -58,24 +67,12 @@ def test_limit_in_group_vars_holds_beside_the_policy_of_the_cluster_file(ansible
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(
-    "place",
-    [
-        "all",
-        "directory",
-        "file",
-        "host_vars",
-        "include",
-        "role",
-        "block",
-        "module_defaults",
-        "extra",
-        None,
-    ],
-)
-def test_protect_from_any_place_survives_all_other_places(ansible, nodes, place):
+def test_protect_from_any_place_survives_all_other_places(ansible, large_mesh):
+    """Each place protects another unlisted member. No place protects the last one."""
+    protected = dict(zip(PLACES, large_mesh[2:-1], strict=True))
+
     def layer(name):
-        return {"topology_policy": {"protect": nodes[2].name}} if name == place else OTHER
+        return {"topology_policy": {**OTHER["topology_policy"], "protect": protected[name].name}}
 
     files = {
         "group_vars/all.yml": layer("all"),
@@ -93,9 +90,9 @@ def test_protect_from_any_place_survives_all_other_places(ansible, nodes, place)
     }
     of_file = {**OF_FILE, "protect": layer("file")["topology_policy"]["protect"]}
     for has_host, hosts in ((None, "web"), (True, "chat")):
-        prepare(ansible, nodes, files, of_file, topology_hosts=has_host)
+        prepare(ansible, large_mesh, files, of_file, topology_hosts=has_host)
         run = check(ansible, [play(hosts=hosts, **keywords)], "-e", "@extra.yml", "-e", json.dumps(OTHER)).ok()
-        assert bool(run.results[-1]["result"]["pruned"]) == (place is None)
+        assert {one["node"] for one in run.results[-1]["result"]["pruned"]} == {large_mesh[-1].name}
 
 
 @pytest.mark.long

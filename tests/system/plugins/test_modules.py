@@ -68,6 +68,7 @@ def test_verdict_listed_in_fail_on_fails_the_task_but_still_returns_the_result(
         assert (done["verdict"], "failed_on" in done) == ("whole", False)
 
 
+@pytest.mark.extended(covered_by="test_limit_in_group_vars_holds_beside_the_policy_of_the_cluster_file")
 def test_refused_prune_appears_as_a_warning_and_in_the_result(ansible: Ansible) -> None:
     with beams(3) as nodes:
         join(nodes)

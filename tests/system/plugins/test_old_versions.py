@@ -115,7 +115,8 @@ def describe_old_host(version):
     return f"3.15 or newer on the host that runs the module, but {find_python(version)} is Python {version}."
 
 
-@pytest.mark.parametrize("python", ["3.14", pytest.param(OLDEST_ON_HOSTS, marks=pytest.mark.extended)])
+@pytest.mark.extended(covered_by="test_playbooks_fail_on_a_bastion_with_an_older_python_until_the_variable_is_set")
+@pytest.mark.parametrize("python", ["3.14", OLDEST_ON_HOSTS])
 def test_every_module_on_a_host_with_an_older_python_names_the_variable(ansible, tmp_path, python):
     tasks = [{f"selfheal.cluster.{name}": SOURCE} for name in MODULES if name != "event_queue"]
     own = {"topology_strategy": "static", "topology_config": SOURCE["config"]}

@@ -105,14 +105,17 @@ class Scenario:
 
     @contextmanager
     def watched_processes(self) -> Generator[None]:
-        """Assert that no command line on this machine contains a secret while the block runs."""
+        """Assert that no process which starts on this machine during the block has a secret in its command line."""
         over = threading.Event()
         seen: set[bytes] = set()
         shown: list[str] = []
+        older = _list_pids()
 
         def scan_processes() -> None:
             while not over.wait(0.01):
-                for command in set(_command_lines()) - seen:
+                pids = _list_pids()
+                older.intersection_update(pids)  # a new process may reuse the id
+                for command in set(_command_lines(pids - older)) - seen:
                     seen.add(command)
                     shown.extend(f"the {name}: {command!r}" for name, needle in self._needles() if needle in command)
 
@@ -225,10 +228,13 @@ def test_playbook_and_inventory_do_not_leak_secrets(scenario: Scenario) -> None:
     assert list((scenario.home / "cache").iterdir()), "the inventory cache must have been written"
 
 
-def _command_lines() -> Iterator[bytes]:
-    for name in os.listdir("/proc"):
-        if name.isdecimal():
-            try:
-                yield Path(f"/proc/{name}/cmdline").read_bytes()
-            except FileNotFoundError, ProcessLookupError:
-                continue
+def _list_pids() -> set[str]:
+    return set(filter(str.isdecimal, os.listdir("/proc")))
+
+
+def _command_lines(pids: set[str]) -> Iterator[bytes]:
+    for pid in pids:
+        try:
+            yield Path(f"/proc/{pid}/cmdline").read_bytes()
+        except FileNotFoundError, ProcessLookupError:
+            continue

@@ -23,6 +23,13 @@ UNREACHABLE_SOURCE = {
     "driver_config": {"cookie": COOKIE},
 }
 
+SAME_PATH = pytest.mark.extended(
+    covered_by=(
+        "test_check_exit_code_reflects_the_worst_verdict_not_in_check_allow",
+        "test_each_verdict_has_its_exit_code",
+    )
+)
+
 pytestmark = pytest.mark.long
 
 
@@ -45,11 +52,11 @@ def inventory(tmp_path: Path, topologies: Mapping[str, Any]) -> str:
     [
         ("chat", None, 0),
         ("chat:web", None, 2),
-        ("chat:web", "split", 0),
+        pytest.param("chat:web", "split", 0, marks=SAME_PATH),
         ("chat:web", '{"check_allow": ["split", "changing"]}', 0),
         ("web:gone", "split", 4),
-        ("gone", "no_node_answers", 0),
-        ("pay:web", None, 4),
+        pytest.param("gone", "no_node_answers", 0, marks=SAME_PATH),
+        pytest.param("pay:web", None, 4, marks=SAME_PATH),
         ("all", "split,discovery_failed,no_node_answers", 0),
     ],
 )
@@ -63,7 +70,16 @@ def test_check_exit_code_reflects_the_worst_verdict_not_in_check_allow(
 
 @pytest.mark.parametrize(
     ("callback", "stream"),
-    [("default", "stdout"), ("minimal", "stdout"), ("oneline", "stdout"), ("stats_json", "stderr")],
+    [
+        ("default", "stdout"),
+        ("minimal", "stdout"),
+        pytest.param(
+            "oneline",
+            "stdout",
+            marks=pytest.mark.extended(covered_by="test_check_prints_one_line_per_topology_with_any_stdout_callback"),
+        ),
+        ("stats_json", "stderr"),
+    ],
 )
 def test_check_prints_one_line_per_topology_with_any_stdout_callback(
     ansible: Ansible, inventory: str, tmp_path: Path, callback: str, stream: str

@@ -112,6 +112,7 @@ def test_node_is_explained_only_for_topologies_that_contain_it(
     assert COOKIE not in run.output
 
 
+@pytest.mark.extended
 def test_explanation_of_an_unknown_node_says_that_nothing_lists_it(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"chat": {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": COOKIE}}}
     file = write(tmp_path, topologies, discover=False)
@@ -119,6 +120,7 @@ def test_explanation_of_an_unknown_node_says_that_nothing_lists_it(ansible: Ansi
     assert "neither the source nor any member lists 'app@nowhere'" in run.stdout.splitlines()
 
 
+@pytest.mark.extended
 def test_node_is_found_by_its_inventory_host(ansible: Ansible, tmp_path: Path, scenario: Scenario) -> None:
     node = scenario.nodes[0]
     driver_config = {"cookie": COOKIE, "port": node.port}

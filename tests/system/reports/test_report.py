@@ -173,6 +173,18 @@ def _check_without_network(shown: Page, file: Path) -> None:
     assert shown.evaluate("document.scripts.length") == 0
 
 
+def test_run_that_writes_a_report_still_fails_if_its_only_topology_fails(files: Files, tmp_path: Path) -> None:
+    for broken in ({"strategy": "static", "config": {"nodes": []}, "drivr": "x"}, UNREACHABLE_SOURCE):
+        assert files.run(CONVERGE, _inventory(tmp_path, pay=broken)).code != 0
+        assert files.samples()['failed{topology="pay"}'] == 1
+
+
+@pytest.mark.extended(
+    covered_by=(
+        "test_run_that_writes_a_report_still_fails_if_its_only_topology_fails",
+        "test_mesh_follows_a_dns_zone_and_survives_nameserver_failures",
+    )
+)
 def test_status_page_is_written_even_if_the_only_topology_fails(
     ansible: Ansible, files: Files, chromium: Open, tmp_path: Path
 ) -> None:

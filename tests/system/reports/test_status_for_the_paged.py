@@ -15,6 +15,7 @@ pytestmark = pytest.mark.long
 STATUS, CONVERGE = "selfheal.cluster.status", "selfheal.cluster.converge"
 
 
+@pytest.mark.extended
 def test_status_shows_each_host_with_its_state_and_how_to_resume(ansible):
     project = ansible.home / "production"
     project.mkdir()

@@ -105,6 +105,7 @@ def test_advised_template_connects_the_nodes(strategy: str, family: int) -> None
         assert is_whole(nodes)
 
 
+@pytest.mark.extended
 def test_advised_template_works_with_a_basename_pattern() -> None:
     names = {f"app-7f3a@{pod_name(ADDRESSES[0])}": ADDRESSES[0]}
     with nameserver() as ns, epmd(ADDRESSES[0]) as port, pods(names, port=None, epmd_port=port):
@@ -118,15 +119,15 @@ def test_advised_template_works_with_a_basename_pattern() -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(
-    ("strategy", "old"),
-    [
-        *((strategy, "<dashed_ip>.old.test") for strategy in SOURCES),
-        ("dns", "ip-<dashed_ip>.old.test"),
-        ("dns", "<ip>.old.test"),
-    ],
-)
-def test_wrong_or_changed_template_removes_no_member(strategy: str, old: str) -> None:
+def test_wrong_or_changed_template_removes_no_member() -> None:
+    """The cases share one test, because each isolated test starts its own pytest."""
+    for strategy in SOURCES:
+        check_wrong_template(strategy, "<dashed_ip>.old.test")
+    for old in ("ip-<dashed_ip>.old.test", "<ip>.old.test"):
+        check_wrong_template("dns", old)
+
+
+def check_wrong_template(strategy: str, old: str) -> None:
     hosts = [*map(pod_name, ADDRESSES[:2]), old.replace("<dashed_ip>", "127-0-8-3").replace("<ip>", ADDRESSES[2])]
     with (
         nameserver() as ns,

@@ -137,7 +137,21 @@ def test_hour_long_loop_prunes_no_member_despite_partial_dns_answers(members: in
     assert len(events) <= 3 * members, "members that flap with the answers must not be reported each time"
 
 
-@pytest.mark.parametrize("members", SIZES)
+@pytest.mark.parametrize(
+    "members",
+    [
+        *SIZES[:-1],
+        pytest.param(
+            16,
+            marks=pytest.mark.extended(
+                covered_by=(
+                    "test_day_of_scheduled_runs_prunes_no_member_despite_partial_dns_answers",
+                    "test_hour_long_loop_prunes_no_member_despite_partial_dns_answers",
+                )
+            ),
+        ),
+    ],
+)
 def test_day_of_scheduled_runs_prunes_no_member_despite_partial_dns_answers(members: int) -> None:
     simulation = Simulation(members, cached=members % 2 == 0)
     records = run(simulation.single_runs(SECONDS_PER_DAY))

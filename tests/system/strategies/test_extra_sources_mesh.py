@@ -131,7 +131,21 @@ def test_name_has_vanished_only_if_every_nameserver_says_so():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("place", ["last", "first"])
+@pytest.mark.parametrize(
+    "place",
+    [
+        pytest.param(
+            "last",
+            marks=pytest.mark.extended(
+                covered_by=(
+                    "test_adding_a_source_keeps_a_pause",
+                    "test_new_source_keeps_the_directory_but_not_the_timers_or_the_cache",
+                )
+            ),
+        ),
+        "first",
+    ],
+)
 def test_adding_a_source_keeps_a_pause(ansible, tmp_path, zone, web, workers, place):
     file = str(write(tmp_path, {"chat": options(zone, web)}))
     ansible.playbook("selfheal.cluster.pause", "-i", file, "-e", "for=1h").ok()

@@ -105,7 +105,7 @@ def test_inventory_strategy_rejects_its_own_cluster_file_as_a_source(ansible: An
     assert "cluster_chat" not in run.stdout
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_event_source_reports_a_host_that_is_added(tmp_path: Path) -> None:
     file = cluster_file(tmp_path, ["127.0.0.2"], chat=INVENTORY, web=COMMAND)
 

@@ -145,15 +145,20 @@ def test_rancher_discovery_fails_outside_a_rancher_container() -> None:
 
 @pytest.mark.long
 @pytest.mark.isolated
-@pytest.mark.parametrize("host", ["127.0.0.1:{port}", "no-such-host.invalid", f"{'a' * 64}.test"])
-def test_unreachable_metadata_service_fails_the_discovery(host: str) -> None:
-    host = host.format(port=free_port("127.0.0.1"))
-    found = discover(parse_source({"strategy": "rancher", "config": {"host": f"http://{host}"}}))
-    assert (found.status, found.nodes) == (FAILED, ())
-    assert found.reasons[0].endswith("check config.host")
+def test_unreachable_metadata_service_fails_the_discovery() -> None:
+    for host in (f"127.0.0.1:{free_port('127.0.0.1')}", "no-such-host.invalid", f"{'a' * 64}.test"):
+        found = discover(parse_source({"strategy": "rancher", "config": {"host": f"http://{host}"}}))
+        assert (found.status, found.nodes) == (FAILED, ()), host
+        assert found.reasons[0].endswith("check config.host")
 
 
-@pytest.mark.long
+@pytest.mark.extended(
+    covered_by=(
+        "test_invalid_rancher_response_fails_the_discovery",
+        "test_rancher_discovery_lists_the_containers_of_its_own_service",
+        "test_mesh_follows_a_dns_zone_and_survives_nameserver_failures",
+    )
+)
 def test_mesh_follows_the_containers_and_survives_metadata_failures(ansible: Ansible, tmp_path: Path) -> None:
     with beams(4) as nodes, rancher_metadata([node.address for node in nodes[:3]]) as metadata:
         file = tmp_path / "app.cluster.yml"
