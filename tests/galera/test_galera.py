@@ -24,6 +24,7 @@ from tests.harness.galera import (
     writes,
 )
 from tests.harness.paths import ROOT
+from tests.harness.preloaded_programs import preloaded_programs  # noqa: F401
 from tests.harness.rolling import column
 from tests.harness.shipped_programs import Shipped
 from tests.harness.waiting import wait_until

@@ -33,6 +33,7 @@ from tests.harness.mongodb import (
     mongods,
     wait_until_missed,
 )
+from tests.harness.preloaded_programs import preloaded_programs  # noqa: F401
 from tests.harness.rolling import column, maintain_once, service_hosts
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
 from tests.harness.waiting import wait_until

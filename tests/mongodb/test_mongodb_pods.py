@@ -16,6 +16,7 @@ from tests.harness import etcd_runs
 from tests.harness.etcd_runs import refusals, warnings
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.mongodb import Mongod, driver, heal, initiate, majority_writes, mongods
+from tests.harness.preloaded_programs import preloaded_programs  # noqa: F401
 from tests.harness.scale_down import scale_down
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
 from tests.harness.waiting import wait_until
@@ -123,6 +124,7 @@ def test_pod_that_is_stored_under_its_address_is_reported_and_the_printed_comman
         recreate(pod, servers)
 
 
+@pytest.mark.extended
 @pytest.mark.isolated
 def test_learner_with_a_wrong_name_is_replaced_as_the_message_advises(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

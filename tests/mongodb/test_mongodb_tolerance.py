@@ -6,10 +6,12 @@
 import re
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external import driver
 from pymongo import MongoClient
 
 from tests.harness.etcd_runs import warnings
 from tests.harness.mongodb import QUICK, heal, initiate, may_stop, mongods
+from tests.harness.preloaded_programs import preloaded_programs  # noqa: F401
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
 from tests.harness.waiting import wait_until
 
@@ -19,7 +21,16 @@ PASSIVE, NON_VOTER, ARBITER = {"priority": 0}, {"priority": 0, "votes": 0}, {"ar
 @pytest.mark.parametrize(
     "settings",
     [
-        pytest.param({"db3": PASSIVE, "db4": PASSIVE, "db5": PASSIVE}, id="priority_0"),
+        pytest.param(
+            {"db3": PASSIVE, "db4": PASSIVE, "db5": PASSIVE},
+            id="priority_0",
+            marks=pytest.mark.extended(
+                covered_by=(
+                    "test_five_members_take_majority_writes_after_the_promised_failures",
+                    "test_failures_must_leave_an_electable_member_and_the_write_concern",
+                )
+            ),
+        ),
         pytest.param({"db5": ARBITER}, id="arbiter"),
         pytest.param({"db4": NON_VOTER, "db5": NON_VOTER}, id="non_voters"),
     ],
@@ -52,7 +63,8 @@ def test_set_with_an_arbiter_tolerates_no_failure_and_the_printed_removal_ends_t
         assert ("writeConcernError" in noted, arbiter.host in primary.votes()) == (False, True)
 
 
-def test_source_of_an_initial_sync_stops_only_when_the_copy_is_complete(tmp_path):
+def test_source_of_an_initial_sync_stops_only_when_the_copy_is_complete(tmp_path, monkeypatch):
+    monkeypatch.setattr(driver, "_CATCH_UP_TIMEOUT", 1)  # the copy hangs, so the run would poll until this timeout
     with mongods(tmp_path, 4, options=["--setParameter=enableTestCommands=1"]) as servers:
         *members, new = servers
         initiate(members)

@@ -26,6 +26,7 @@ from tests.harness.patroni import (
     wait_until_healthy,
     writes,
 )
+from tests.harness.preloaded_programs import preloaded_programs  # noqa: F401
 from tests.harness.rolling import column
 from tests.harness.shipped_programs import Shipped
 from tests.harness.waiting import wait_until
