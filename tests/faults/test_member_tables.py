@@ -37,10 +37,11 @@ def assert_unchanged(setup: FaultSetup, nodes: list[Rabbit], reason: str = "othe
     assert [node.partitions() for node in nodes] == [frozenset(), frozenset()]
 
 
+@pytest.mark.extended(covered_by="test_unlisted_rabbitmq_member_is_not_disconnected")
 @pytest.mark.parametrize(
     ("name", "policy"), [("a member off the list", {}), ("a member off the list, to be fenced", {"fence": True})]
 )
-def test_unlisted_rabbitmq_member_is_not_disconnected(
+def test_unlisted_rabbitmq_member_loses_no_link(
     rows: list[Row], two: list[Rabbit], name: str, policy: dict[str, bool]
 ) -> None:
     setup = setup_for(rows, two)
@@ -49,6 +50,7 @@ def test_unlisted_rabbitmq_member_is_not_disconnected(
     assert_unchanged(setup, two)
 
 
+@pytest.mark.extended(covered_by="test_rabbitmq_member_with_a_hung_global_name_server_keeps_its_connections")
 def test_rabbitmq_member_with_a_hung_global_name_server_is_not_disconnected(rows: list[Row], two: list[Rabbit]) -> None:
     """The member's ``global`` process is suspended, and ``prevent_overlapping_partitions`` is on."""
     (address,) = loopback_addresses(1)
@@ -97,6 +99,7 @@ def assert_refused(
     return result
 
 
+@pytest.mark.extended(covered_by="test_no_node_joins_or_is_removed_during_a_partition")
 def test_partitioned_ejabberd_member_is_not_removed(rows: list[Row], partitioned_nodes: list[Ejabberd]) -> None:
     """The other members report the unlisted node as down, and it rejects the controller's cookie."""
     stray = partitioned_nodes[-1].beam
@@ -108,6 +111,7 @@ def test_partitioned_ejabberd_member_is_not_removed(rows: list[Row], partitioned
         stray.eval(f"erlang:set_cookie(node(), '{COOKIE}')")
 
 
+@pytest.mark.extended(covered_by="test_no_node_joins_or_is_removed_during_a_partition")
 def test_erlang_driver_does_not_disconnect_a_partitioned_ejabberd_member(
     rows: list[Row], partitioned_nodes: list[Ejabberd]
 ) -> None:

@@ -22,6 +22,9 @@ from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits
 from tests.harness.full_disk import disk_full_at_intent
 from tests.harness.loopback import loopback_addresses
 
+# The planner refuses these removals on any release. test_rabbitmq_doubt.py freezes a member with Khepri.
+pytestmark = pytest.mark.long
+
 PERMISSIVE = {
     "absent_for": 0,
     "confirmation_interval": 0.1,

@@ -24,7 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_s
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, beams
-from tests.harness.erlang.clusters import heal, topology
+from tests.harness.erlang.clusters import clear_link_events, heal, lost_links, topology
 from tests.harness.erlang.ejabberd import Ejabberd, ejabberds, partition, wait_down
 from tests.harness.loopback import free_port
 from tests.harness.outcomes import problem_of
@@ -93,6 +93,7 @@ def test_fresh_nodes_form_a_cluster_and_a_second_run_changes_nothing(
     assert result["islands"] == [sorted(node.name for node in three_members)]
 
 
+@pytest.mark.long
 def test_maintenance_ends_only_after_the_member_is_running_again(three_members: list[Ejabberd], tmp_path: Path) -> None:
     *others, member = three_members
     chat = topology([node.name for node in three_members], member.port, **DRIVER)
@@ -125,6 +126,7 @@ def test_a_failed_discovery_changes_nothing(three_members: list[Ejabberd]) -> No
         converge(failing, False, 5)
 
 
+@pytest.mark.long
 def test_live_member_is_pruned_only_with_prune_live(three_members: list[Ejabberd]) -> None:
     *staying, stray = three_members
     assert outcome(converge_to(staying)) == (False, False, {stray.name: "prune_live"})
@@ -179,6 +181,7 @@ def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(
     assert outcome(converge_to(three_members)) == (False, True, {})
 
 
+@pytest.mark.long
 def test_dead_member_with_the_only_replica_of_a_table_is_kept(three_members: list[Ejabberd]) -> None:
     """For example, the table of a module that only this node has enabled. RAM tables are lost already."""
     *staying, dead = three_members
@@ -197,6 +200,7 @@ def test_dead_member_with_the_only_replica_of_a_table_is_kept(three_members: lis
     assert outcome(converge_to(three_members)) == (True, True, {})
 
 
+@pytest.mark.long
 def test_live_member_with_the_only_replica_of_a_table_is_kept(three_members: list[Ejabberd], tmp_path: Path) -> None:
     *staying, stray = three_members
     assert stray.beam.eval("mnesia:create_table(archive, [{disc_copies, [node()]}])") == "{atomic,ok}"
@@ -246,8 +250,15 @@ def test_no_node_joins_or_is_removed_during_a_partition(
     assert outcome(result) == (False, False, everyone)
     assert list(map(len, result["islands"])) == [1, 1, 1]
     assert any("disagree about which members" in warning for warning in result["warnings"])
+    links = [node.beam for node in three_members]
+    clear_link_events(links)
+    # The links alone show one mesh with an unlisted node.
+    changed, _converged, refused = outcome(converge_to([one, other], driver="erlang"))
+    assert (changed, refused[third.name]) == (False, "other_membership")
     third.beam.eval("erlang:set_cookie(node(), another)")
-    assert outcome(converge_to([one, other])) == (False, False, everyone)
+    result = converge_to([one, other])
+    assert (outcome(result), list(result["unreachable_nodes"])) == ((False, False, everyone), [third.name])
+    assert lost_links(links) == {}
     assert all(len(node.known()) == 3 for node in three_members)
     for node in (other, third):
         node.kill()
@@ -311,6 +322,7 @@ def test_custom_functions_list_and_remove_ejabberd_members(three_members: list[E
     assert converge_to(three_members)["converged"]
 
 
+@pytest.mark.extended
 def test_missing_custom_function_is_reported_with_name_arity_and_option(three_members: list[Ejabberd]) -> None:
     *staying, stray = three_members
     custom = {"driver": "erlang", "list_nodes": ["ejabberd_cluster", "get_nodes", []]}

@@ -321,7 +321,7 @@ def test_queue_declared_during_a_join_is_not_lost(rabbits: Rabbits, tmp_path: Pa
         assert set(confirmed) <= newcomer.queues() | nodes[0].queues()
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_half_open_connections_do_not_block_a_removal(rabbits: Rabbits, tmp_path: Path) -> None:
     """The drain of RabbitMQ 3.10 aborts at such a connection."""
     with rabbits(3) as nodes:
@@ -363,7 +363,7 @@ def test_members_that_lose_their_disks_one_by_one_rejoin_without_losing_a_messag
             assert shop.take("orders") == b"1"
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_node_that_found_a_stream_directory_at_its_first_boot_is_joined(rabbits: Rabbits, tmp_path: Path) -> None:
     """The cluster can create that directory on a wiped member. RabbitMQ 3.10 then enables no feature flag."""
     with rabbits(2) as (member, replaced), ExitStack() as stack:
@@ -397,7 +397,13 @@ def test_wiped_member_that_the_cluster_reaches_during_its_boot_gets_all_messages
         wait_until(lambda: emptied.has_message("orders"), 60, "the replica to have the message")
 
 
-@pytest.mark.long
+@pytest.mark.extended(
+    covered_by=(
+        "test_new_node_takes_the_replicas_of_a_wiped_member_that_is_not_listed",
+        "test_wiped_member_gets_its_replicas_back_although_runs_are_killed",
+        "test_other_wiped_member_is_forgotten_only_with_mnesia_and_keeps_its_claim_if_listed",
+    )
+)
 def test_new_node_and_wiped_member_both_join_in_one_run(rabbits: Rabbits, tmp_path: Path) -> None:
     """The new node sorts first, so it joins while the members still list the emptied node."""
     with rabbits(4) as nodes, ExitStack() as stack:
@@ -491,9 +497,10 @@ def test_planned_replica_is_skipped_if_its_queue_is_no_longer_a_quorum_queue(rab
 
 @pytest.mark.long
 def test_dead_member_is_replaced_after_migration_to_khepri(rabbits: Rabbits, tmp_path: Path) -> None:
-    with rabbits(4) as nodes:
-        if not nodes[0].keeps_mnesia() or nodes[0].eval("rabbit_feature_flags:is_supported(khepri_db)") != "true":
+    with rabbits(1) as (first,):
+        if not first.keeps_mnesia() or first.eval("rabbit_feature_flags:is_supported(khepri_db)") != "true":
             pytest.skip("this RabbitMQ cannot migrate from Mnesia to Khepri")
+    with rabbits(4) as nodes:
         for node in nodes:
             assert node.eval("rabbit_feature_flags:enable(khepri_db)", 60) == "ok"
         *three, newcomer = nodes

@@ -104,7 +104,14 @@ def test_one_of_two_members_rejoins_with_an_empty_disk_while_the_other_keeps_run
             assert [shop.take(queue) for queue in queues] == [b"1"] * len(queues)
 
 
-@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
+@pytest.mark.extended(
+    covered_by=(
+        "test_replica_on_a_removed_node_is_reported_and_deleted_before_replicas_are_added",
+        "test_queue_shrink_command_is_advised_only_for_a_node_that_is_not_a_member",
+        "test_drained_broker_gets_no_replica_and_a_person_may_finish_the_job",
+        "test_rolling_restart_loses_no_confirmed_message_unless_that_is_accepted",
+    )
+)
 def test_commands_revive_a_member_and_remove_one_with_its_replicas(rabbits: Rabbits, heal: Heal) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
@@ -138,36 +145,13 @@ def test_commands_revive_a_member_and_remove_one_with_its_replicas(rabbits: Rabb
             assert first.members() == {first.name}
 
 
-def test_stream_keeps_its_messages_if_two_forgotten_replicas_are_removed_in_turn(rabbits: Rabbits, heal: Heal) -> None:
-    with rabbits(5) as nodes:
-        cluster(nodes)
-        first, staying, forgotten = nodes[0], nodes[:3], nodes[3:]
-
-        def publish_and_wait_for_replicas(offset: int) -> None:
-            with client(first.address) as shop:
-                shop.publish("log", b"a message")
-            wait_until(lambda: all(one.stream_end("log") == offset for one in staying), 60, "the stream to run")
-
-        with client(first.address) as shop:
-            shop.declare("log", "stream", 5)
-        publish_and_wait_for_replicas(0)
-        for node in forgotten:
-            node.kill()
-        for node in forgotten:
-            first.forget_member(node)
-        advice = text_of(heal(staying))
-
-        for offset, node in enumerate(forgotten, 1):
-            assert f"{node.name} is not a member, but still counts towards the quorum of stream://log" in advice
-            if "delete_replica" in advice:
-                first.paste(advice, f"log {node.name}")
-            else:
-                eval_from_guide(first, "delete_replica", VHOST="/", STREAM="log", NODE=node.name)
-            wait_until(lambda one=node: one.name not in first.replicas("log"), 60, "the stream to drop the replica")
-            publish_and_wait_for_replicas(offset)
-        assert first.replicas("log") == {one.name for one in staying}
-
-
+@pytest.mark.extended(
+    covered_by=(
+        "test_surviving_member_with_data_is_preferred_to_a_new_empty_cluster",
+        "test_empty_cluster_is_never_preferred_to_a_node_with_data",
+        "test_join_and_stop_account_for_resources_plugins_and_temporary_queues",
+    )
+)
 def test_commands_reset_an_empty_cluster_and_start_what_has_stopped(rabbits: Rabbits, heal: Heal) -> None:
     with rabbits(4) as nodes:
         first, second, *others = nodes

@@ -216,9 +216,12 @@ class TestClusterWithQueues:
         assert any("queue://orders" in reason and stopped.name in reason for reason in result["reasons"])
         wait_until_whole(nodes, tmp_path)
 
+    @pytest.mark.parametrize(
+        "is_timed", [False, pytest.param(True, marks=pytest.mark.extended)], ids=["verdict", "timed"]
+    )
     @pytest.mark.parametrize("is_listed", [True, False], ids=["listed", "unlisted"])
     def test_frozen_member_delays_the_run_by_only_one_timeout(
-        self, nodes: list[Rabbit], tmp_path: Path, is_listed: bool
+        self, nodes: list[Rabbit], tmp_path: Path, is_listed: bool, is_timed: bool
     ) -> None:
         # The oldest member alone has some Mnesia tables. With Khepri it leads, and an election would add to the time.
         frozen, timeout = nodes[0 if nodes[0].keeps_mnesia() else 2], 5
@@ -230,7 +233,8 @@ class TestClusterWithQueues:
         finally:
             frozen.thaw()
         assert (result["verdict"], list(result["unreachable_nodes"])) == ("not_whole", [frozen.name])
-        assert timeout * 0.9 < result["timings"]["total"] < timeout * 1.9, result["timings"]
+        if is_timed:  # a busy machine can add as much time as a second timeout would
+            assert timeout * 0.9 < result["timings"]["total"] < timeout * 1.9, result["timings"]
         wait_until_whole(nodes, tmp_path)
 
     def test_partition_is_detected_before_the_net_tick_timeout(self, nodes: list[Rabbit], tmp_path: Path) -> None:

@@ -98,7 +98,14 @@ def check_pause_if_all_down(nodes: list[Rabbit], memory: Path) -> None:
         assert (result["verdict"], "names no member" in text_of(result)) == ("whole", True)
 
 
-@pytest.mark.parametrize("fate", ["dead", "removed", "emptied"])
+_COVERED_BY_DEAD = pytest.mark.extended(
+    covered_by="test_advised_restart_resumes_a_broker_that_a_partial_partition_has_paused"
+)
+
+
+@pytest.mark.parametrize(
+    "fate", ["dead", pytest.param("removed", marks=_COVERED_BY_DEAD), pytest.param("emptied", marks=_COVERED_BY_DEAD)]
+)
 def test_advised_restart_resumes_a_broker_that_a_partial_partition_has_paused(
     rabbits: Rabbits, tmp_path: Path, fate: str
 ) -> None:
@@ -135,6 +142,7 @@ def test_advised_restart_resumes_a_broker_that_a_partial_partition_has_paused(
             assert shop.take("orders") == b"1"
 
 
+@pytest.mark.extended(covered_by="test_forced_boot_is_advised_only_while_no_member_runs")
 def test_advised_forced_boot_starts_the_brokers_if_the_one_that_ran_last_is_lost(
     rabbits: Rabbits, tmp_path: Path
 ) -> None:

@@ -12,8 +12,8 @@ from tests.harness.amqp import client
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import start_nodes
-from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits, without_disk
-from tests.harness.erlang.rabbitmq_runs import AT_ONCE, heal, params, refusals, text_of
+from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, rabbits, without_disk
+from tests.harness.erlang.rabbitmq_runs import AT_ONCE, eval_from_guide, heal, params, refusals, text_of
 from tests.harness.firewall import dropping
 from tests.harness.waiting import wait_until
 
@@ -51,7 +51,12 @@ def test_deleted_broker_is_replaced_by_the_printed_command(ansible: Ansible, tmp
             assert shop.take("orders") == b"1"
 
 
-@pytest.mark.long
+@pytest.mark.extended(
+    covered_by=(
+        "test_deleted_broker_is_replaced_by_the_printed_command",
+        "test_drained_broker_gets_no_replica_and_a_person_may_finish_the_job",
+    )
+)
 def test_broker_that_joins_after_the_removal_gets_only_what_the_dead_one_held(tmp_path: Path) -> None:
     with rabbits(5) as nodes:
         first, second, dead, new, spare = nodes
@@ -74,7 +79,7 @@ def test_broker_that_joins_after_the_removal_gets_only_what_the_dead_one_held(tm
         assert first.replicas("again") == {first.name}
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_queue_gets_back_the_replicas_of_two_dead_brokers(tmp_path: Path) -> None:
     with rabbits(5) as nodes, ExitStack() as stack:
         cluster(nodes)
@@ -91,7 +96,12 @@ def test_queue_gets_back_the_replicas_of_two_dead_brokers(tmp_path: Path) -> Non
         assert len(staying[0].replicas("orders")) == 5
 
 
-@pytest.mark.long
+@pytest.mark.extended(
+    covered_by=(
+        "test_node_takes_only_the_replicas_that_fit",
+        "test_drained_broker_gets_no_replica_and_a_person_may_finish_the_job",
+    )
+)
 def test_replica_of_a_dead_broker_goes_to_a_member_that_has_room(tmp_path: Path) -> None:
     with rabbits(5) as nodes:
         cluster(nodes)
@@ -108,6 +118,39 @@ def test_replica_of_a_dead_broker_goes_to_a_member_that_has_room(tmp_path: Path)
         wait_until(lambda: dead.name not in heal(listed, tmp_path)["members"], 60, "the removal")
         assert refusals(heal(listed, tmp_path)) == {}
         assert first.replicas("orders") == first.members() - {full.name}
+
+
+@pytest.mark.long
+def test_stream_keeps_its_messages_if_two_forgotten_replicas_are_removed_in_turn(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
+    with rabbits(5) as nodes:
+        cluster(nodes)
+        first, staying, forgotten = nodes[0], nodes[:3], nodes[3:]
+
+        def publish_and_wait_for_replicas(offset: int) -> None:
+            with client(first.address) as shop:
+                shop.publish("log", b"a message")
+            wait_until(lambda: all(one.stream_end("log") == offset for one in staying), 60, "the stream to run")
+
+        with client(first.address) as shop:
+            shop.declare("log", "stream", 5)
+        publish_and_wait_for_replicas(0)
+        for node in forgotten:
+            node.kill()
+        for node in forgotten:
+            first.forget_member(node)
+        advice = text_of(heal(staying, tmp_path))
+
+        for offset, node in enumerate(forgotten, 1):
+            assert f"{node.name} is not a member, but still counts towards the quorum of stream://log" in advice
+            if "delete_replica" in advice:
+                first.paste(advice, f"log {node.name}")
+            else:
+                eval_from_guide(first, "delete_replica", VHOST="/", STREAM="log", NODE=node.name)
+            wait_until(lambda one=node: one.name not in first.replicas("log"), 60, "the stream to drop the replica")
+            publish_and_wait_for_replicas(offset)
+        assert first.replicas("log") == {one.name for one in staying}
 
 
 @pytest.mark.long

@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.requ
 from tests.harness.amqp import client
 from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster
-from tests.harness.erlang.rabbitmq_runs import AT_ONCE, LIVE, heal, params, refusals
+from tests.harness.erlang.rabbitmq_runs import AT_ONCE, LIVE, heal, params, refusals, text_of
 from tests.harness.rolling import Writer, maintain_once
 from tests.harness.waiting import wait_until
 
@@ -116,6 +116,16 @@ def check_old_release_needs_the_dropped_messages_accepted(nodes: list[Rabbit], m
     assert refusals(heal([second, third], memory, check=True, policy={**LIVE, **policy})) == {first.name: "last_copy"}
 
 
+def check_stream_does_not_count_replicas_whose_supervisor_hangs(brokers: Brokers, memory: Path) -> None:
+    brokers.wait_until_all_may_stop()
+    for node in brokers.nodes[1:]:
+        node.eval("sys:suspend(osiris_server_sup)")
+    blocked = text_of(heal(brokers.nodes, memory))
+    for node in brokers.nodes[1:]:
+        node.eval("sys:resume(osiris_server_sup)")
+    assert ("stream://log" in blocked, "queue://orders" in blocked) == (True, False), blocked
+
+
 def is_confirmed(node: Rabbit, queue: str) -> bool:
     with client(node.address) as shop, suppress(AssertionError):
         shop.publish(queue, b"1")
@@ -126,6 +136,7 @@ def is_confirmed(node: Rabbit, queue: str) -> bool:
 @pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
 def test_rolling_restart_loses_no_confirmed_message_unless_that_is_accepted(brokers: Brokers, tmp_path: Path) -> None:
     nodes, confirmed = brokers.nodes, set()
+    check_stream_does_not_count_replicas_whose_supervisor_hangs(brokers, tmp_path / "hanging")
     is_old = nodes[0].drops_messages_for_stopped_queues()
     if is_old:
         check_old_release_needs_the_dropped_messages_accepted(nodes, tmp_path / "other")
