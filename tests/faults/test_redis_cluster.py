@@ -59,6 +59,7 @@ def heal_until_whole(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any
     return cluster.heal_until_whole(nodes, ANY_NUMBER, **config)
 
 
+@pytest.mark.long
 def test_failed_empty_or_incomplete_discovery_removes_no_redis_member(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         topology = cluster.topology(cluster, ANY_NUMBER)
@@ -84,6 +85,7 @@ def test_manual_resharding_in_progress_blocks_every_change(rows: list[Row]) -> N
         add_row(rows, "an operator is resharding", cluster, [result])
 
 
+@pytest.mark.long
 def test_drain_is_resumed_by_another_controller_after_the_first_is_killed(rows: list[Row]) -> None:
     with cheap_drain(keys=20000) as cluster:
         leaving, staying = cluster[0], cluster[1:]
@@ -147,6 +149,7 @@ def test_later_run_finishes_a_removal_if_a_member_freezes_during_cluster_forget(
         add_row(rows, "a member freezes during FORGET", cluster, [first, *results], [dead])
 
 
+@pytest.mark.long
 def test_dead_member_that_returns_before_its_removal_is_not_reset(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         dead = cluster[5]
@@ -163,6 +166,7 @@ def test_dead_member_that_returns_before_its_removal_is_not_reset(rows: list[Row
         add_row(rows, "a dead member returns just before its removal", cluster, [result])
 
 
+@pytest.mark.long
 def test_no_member_is_removed_while_a_listed_member_is_unresponsive(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         dead, frozen = cluster[5], cluster[4]

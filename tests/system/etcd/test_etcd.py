@@ -69,7 +69,7 @@ def test_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
         assert heal(wanted)["changed"] is False
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_next_learner_is_added_even_if_the_previous_learner_sees_its_promotion_late(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -107,7 +107,12 @@ def test_no_node_is_added_while_a_listed_voter_is_dead() -> None:
         assert f"voting member {members[2].name} is unreachable" in warnings(result)
 
 
-@pytest.mark.long
+@pytest.mark.extended(
+    covered_by=(
+        "test_frozen_follower_is_not_removed_while_discovery_lists_it",
+        "test_member_dropped_by_discovery_is_removed_while_another_member_is_dead",
+    )
+)
 def test_a_frozen_member_is_queried_once_in_a_run(monkeypatch: pytest.MonkeyPatch) -> None:
     """The run observes the cluster several times, because it also removes a dead member."""
     real, hosts = gateway.Gateway.call, []
@@ -128,6 +133,7 @@ def test_a_frozen_member_is_queried_once_in_a_run(monkeypatch: pytest.MonkeyPatc
         assert hosts.count(frozen.address) == 1 < hosts.count(dead.address)
 
 
+@pytest.mark.long
 def test_two_dead_members_of_five_are_removed_one_at_a_time() -> None:
     with etcds(5) as members:
         *staying, one, other = members
@@ -151,6 +157,7 @@ def test_running_member_is_removed_only_if_the_policy_allows_and_after_the_dead_
         wait_until(live.ended, 20, "the removed member to end")
 
 
+@pytest.mark.long
 def test_leader_transfers_leadership_before_it_is_removed() -> None:
     with etcds(3) as members:
         leader = next(member for member in members if member.leads())
@@ -176,6 +183,7 @@ def test_without_a_quorum_nothing_is_removed() -> None:
         assert heal(members)["verdict"] == "whole"
 
 
+@pytest.mark.long
 def test_unstarted_member_added_by_another_tool_is_kept() -> None:
     with etcds(3) as members:
         foreign = members.newcomer()
@@ -185,6 +193,7 @@ def test_unstarted_member_added_by_another_tool_is_kept() -> None:
         assert (result["changed"], refusals(result)) == (False, {foreign.address: "unstarted"})
 
 
+@pytest.mark.long
 def test_added_learner_is_removed_if_discovery_drops_it_before_it_starts() -> None:
     with etcds(3) as members:
         newcomer = members.newcomer()
@@ -280,6 +289,7 @@ def test_member_with_an_ipv6_address_is_added() -> None:
         assert "--initial-advertise-peer-urls http://[fe80::7]:2380" in warnings(result)
 
 
+@pytest.mark.long
 def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path) -> None:
     authority = CertificateAuthority(tmp_path)
     ours = authority.issue("us")
@@ -308,6 +318,7 @@ def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path
         assert heal(wanted, driver_config={"tls": tls})["verdict"] == "whole"
 
 
+@pytest.mark.long
 def test_removing_an_etcd_member_requires_the_root_user_and_its_password() -> None:
     with etcds(3) as members:
         first, _second, dead = members
@@ -334,6 +345,7 @@ def _denial(nodes: Sequence[Member], driver_config: dict[str, str]) -> str:
     return warnings(result)
 
 
+@pytest.mark.long
 def test_wiped_member_is_added_again_after_its_id_is_declared_lost() -> None:
     """With the default policy, the member has to be absent for ten minutes."""
     clock = Clock()
@@ -361,6 +373,7 @@ def test_wiped_member_is_added_again_after_its_id_is_declared_lost() -> None:
         assert number not in hex_ids(members[0])
 
 
+@pytest.mark.long
 def test_no_etcd_member_is_removed_if_the_backup_snapshot_cannot_be_saved(tmp_path: Path) -> None:
     folder = tmp_path / "snapshots"
     with etcds(3) as members:

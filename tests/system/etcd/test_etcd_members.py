@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How the etcd driver matches listed nodes with real members."""
 
+import pytest
+
 from tests.harness.etcd import etcds, hex_ids
 from tests.harness.etcd_runs import heal, refusals, start_options
 
@@ -19,6 +21,7 @@ def test_server_that_is_listed_under_several_names_is_one_member() -> None:
         assert all(f"address as {member.name}" in reason for reason in result["unreachable_nodes"].values())
 
 
+@pytest.mark.long
 def test_new_server_with_the_name_of_a_running_member_is_added_as_another_member() -> None:
     with etcds(3) as members:
         members[0].wait_for_changes()

@@ -7,9 +7,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.harness.etcd import Member, etcds, hex_ids
 from tests.harness.own_process import kill_after, start_run, wait_for_result
 from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
 
 POLICY = {"absent_for": 0, "confirmation_interval": 0.1, "max_prune": "2"}
 

@@ -4,6 +4,7 @@
 """The driver ``redis_cluster`` on real servers: creating, growing and shrinking a cluster under a writing client."""
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import placement
 
 from tests.harness.etcd_runs import refusals
 from tests.harness.redis_cluster import (
@@ -81,8 +82,15 @@ def test_redis_cluster_is_created_only_on_request_and_not_in_place_of_a_previous
 
 
 @pytest.mark.long
-@pytest.mark.ci_on("redis-7.0", "valkey-9")
-def test_shard_is_added_and_removed_without_losing_a_write() -> None:
+@pytest.mark.parametrize(
+    "share",
+    [
+        pytest.param(SLOTS // 4, id="full share", marks=pytest.mark.ci_on("valkey-9")),
+        pytest.param(512, id="small share"),
+    ],
+)
+def test_shard_is_added_and_removed_without_losing_a_write(share: int, monkeypatch) -> None:
+    monkeypatch.setattr(placement, "SLOT_COUNT", 4 * share)  # each slot that moves costs every server CPU time
     # Valkey waits for the replicas in each CLUSTER SETSLOT, which takes minutes for 8,192 slots on a busy machine.
     replicas = 0 if server_program() == "valkey-server" else 1
     with redis_cluster(replicas=replicas) as cluster, Writer(cluster) as writer:
@@ -92,7 +100,8 @@ def test_shard_is_added_and_removed_without_losing_a_write() -> None:
         result = cluster.heal(grown, replicas=replicas, rebalance=True)
         assert (result["verdict"], steps(result)) == ("whole", steps(predicted)), messages(result)
         wait_healthy(grown)
-        assert [len(node.slots) for node in (*cluster[:3], primary)] == [SLOTS // 4] * 4
+        counts = [len(node.slots) for node in (primary, *cluster[:3])]
+        assert (counts[0], min(counts), sum(counts)) == (share, share, SLOTS)
         assert [one.primary_id for one in others] == [primary.id] * replicas
         assert not cluster.heal(grown, replicas=replicas, rebalance=True)["changed"]
 

@@ -212,7 +212,17 @@ def test_clones_are_told_from_a_server_that_is_listed_twice_and_full_primaries_f
         assert cluster.status()["verdict"] == ("whole" if is_reported else "not_whole")
 
 
-@pytest.mark.parametrize("wipes_original", [False, True], ids=["copy", "original_taken_for_the_copy"])
+@pytest.mark.parametrize(
+    "wipes_original",
+    [
+        pytest.param(
+            False,
+            id="copy",
+            marks=pytest.mark.extended(covered_by="test_advice_for_clones_with_different_keys_loses_none"),
+        ),
+        pytest.param(True, id="original_taken_for_the_copy"),
+    ],
+)
 def test_advice_for_clones_with_different_keys_loses_none(tmp_path: Path, wipes_original: bool) -> None:
     with secured_nodes(3, tmp_path) as cluster:
         cluster.form(3)
@@ -236,6 +246,9 @@ def test_advice_for_clones_with_different_keys_loses_none(tmp_path: Path, wipes_
         )
         for command in find_commands(messages(result)):
             paste(command, tmp_path)
+        for node in (original, copy):
+            (saved,) = (file.read_bytes() for file in tmp_path.glob(f"{node.address}-*.rdb"))
+            assert all(key.encode() in saved for key in keys_in_slots(original.slots, 20, node.address))
         wiped, kept = (original, copy) if wipes_original else (copy, original)
         wiped.lose_disk()
         cluster.heal_until_whole(nodes)

@@ -138,6 +138,12 @@ def test_list_that_a_sample_underestimates_evicts_nothing(cluster: Cluster, loss
     assert_refused(cluster.heal(cluster[1:], LIVE), "refused MEMORY: NOPERM")
 
 
+@pytest.mark.extended(
+    covered_by=(
+        "test_receiver_without_maxmemory_may_grow_a_little_or_as_far_as_another_primary",
+        "test_drain_without_maxmemory_goes_on_while_its_source_shrinks_but_not_with_an_unforeseen_slot",
+    )
+)
 def test_receiver_without_maxmemory_gets_a_few_keys(cluster: Cluster) -> None:
     for node in cluster:
         node.configure(maxmemory=0)
@@ -217,7 +223,21 @@ def tolerate_stalls(cluster: Cluster) -> None:
         node.call("CONFIG", "SET", "cluster-node-timeout", 30_000)
 
 
-@pytest.mark.parametrize("how", ["interrupted", "accepted"])
+@pytest.mark.parametrize(
+    "how",
+    [
+        "interrupted",
+        pytest.param(
+            "accepted",
+            marks=pytest.mark.extended(
+                covered_by=(
+                    "test_evictions_stop_the_move_and_are_reported_unless_they_are_accepted",
+                    "test_drain_that_would_exceed_maxmemory_is_refused_before_a_slot_moves",
+                )
+            ),
+        ),
+    ],
+)
 def test_evictions_by_a_key_that_grew_at_the_last_moment_are_reported(cluster: Cluster, losses, how: str) -> None:
     (key,) = fill_slot_with_lists(cluster[0], 599, 1)
     leave_room(cluster, 10, keys=6000)

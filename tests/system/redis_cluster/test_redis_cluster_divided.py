@@ -89,13 +89,14 @@ def test_divided_slot_is_reported_holds_the_drain_and_is_repaired_as_advised(tmp
         (tag,) = keys_in_slots([599], 1)
         odd = f"{{{tag}}} \"a' \\ \n".encode() + b"\xff\x00"
         owner.call("SET", odd, "odd")
-        moved = [key for key in keys_in_slots(FIRST_BATCH, 60, "key") if owner.call("EXISTS", key)]
-        open_slots(owner, holder, FIRST_BATCH)
+        divided = FIRST_BATCH[-8:]  # the runbook's loop starts five programs for each slot
+        moved = [key for key in keys_in_slots(divided, 8, "key") if owner.call("EXISTS", key)]
+        open_slots(owner, holder, divided)
         for key in (*moved, odd):
             migrate(owner, holder, [key])
         cluster.wait_replicated()
         if IS_VALKEY:  # whose replicas inherit open slots
-            close_slots(FIRST_BATCH, owner, holder)
+            close_slots(divided, owner, holder)
         else:
             owner, holder = cluster[3:5]
             for node in (holder, owner):

@@ -274,6 +274,13 @@ def test_drain_keeps_all_keys_if_the_target_has_not_heard_of_the_newest_epoch_of
         assert [one["node"] for one in result["pruned"]] == [cluster[0].name], messages(result)
 
 
+@pytest.mark.extended(
+    covered_by=(
+        "test_target_claims_slots_only_if_the_epoch_of_the_source_is_known_and_unique",
+        "test_resumed_batch_is_finished_from_any_step",
+        "test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key",
+    )
+)
 def test_next_run_continues_a_migration_whose_epoch_did_not_settle() -> None:
     with cheap_drain() as cluster:
         with pytest.MonkeyPatch.context() as patch:

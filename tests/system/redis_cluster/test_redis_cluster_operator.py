@@ -166,6 +166,13 @@ def test_terminating_primary_with_the_only_copy_is_drained_as_the_warning_says()
         assert cluster.missing() == []
 
 
+@pytest.mark.extended(
+    covered_by=(
+        "test_shard_is_added_and_removed_without_losing_a_write",
+        "test_terminating_primary_with_the_only_copy_is_drained_as_the_warning_says",
+        "test_dead_shard_is_given_up_by_the_one_run_that_its_refusal_offers",
+    )
+)
 def test_one_printed_command_removes_a_whole_shard(ansible: Ansible) -> None:
     with cheap_drain(replicas=1) as cluster:
         shard = [cluster[0], *(one for one in cluster if one.primary_id == cluster[0].id)]
@@ -194,15 +201,18 @@ def test_node_stops_only_after_its_backup(tmp_path: Path) -> None:
 
 
 def test_cluster_survives_the_loss_of_a_host_after_a_rolling_restart(ansible: Ansible) -> None:
+    slots_at_stop = []
+
     def reboot(address: str) -> None:
         for node in (one for one in cluster if one.address == address):
+            slots_at_stop.extend(node.slots)
             node.kill()
             node.start()
 
     addresses = loopback_addresses(3)
     with (
         redis_cluster(keys=300, configure=two_on_each_machine(addresses)) as cluster,
-        service_hosts(ansible.home, {address: partial(reboot, address) for address in addresses}),
+        service_hosts(ansible.home, {address: partial(reboot, address) for address in addresses}) as restarted,
     ):
         write_cluster_file(ansible, cluster.topology(cluster))
         (ansible.home / "hosts").write_text("\n".join(addresses))
@@ -210,6 +220,7 @@ def test_cluster_survives_the_loss_of_a_host_after_a_rolling_restart(ansible: An
         options = ("-i", "hosts", "-i", "app.cluster.yml", "-e", "rolling_tasks=restart.yml rolling_unit=machine")
         with Writer(cluster, interval=0.05) as writer:
             run = ansible.playbook("selfheal.cluster.rolling", *options).ok()
+        assert (sorted(restarted), slots_at_stop) == (sorted(addresses), []), run.output
         assert sorted(node.address for node in cluster if node.slots) == sorted(addresses), run.output
         assert "To spread the primaries" not in run.text
         assert "asked former primaries to take over again" in run.text

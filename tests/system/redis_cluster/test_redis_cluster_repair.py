@@ -8,6 +8,7 @@ from functools import partial
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import changes, driver
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.docs.code_blocks import files, guide
@@ -68,7 +69,10 @@ def test_replica_that_lost_its_disk_is_noticed_although_members_still_list_its_a
             wait_until(lambda: all("noaddr" in one.lines()[old][2] for one in others), PATIENCE, "the flags")
             wait_until(lambda: "fail" in cut_off.lines()[old][2], PATIENCE, "the flag of the last member")
             assert "noaddr" not in cut_off.lines()[old][2]
-            result = cluster.heal(cluster, replicas=1)
+            with pytest.MonkeyPatch.context() as patch:  # the waits for the link to ``cut_off`` can only run out
+                patch.setattr(changes, "GOSSIP", 2.0)
+                patch.setattr(driver, "_SYNC", 2.0)
+                result = cluster.heal(cluster, replicas=1)
             assert ("forget", old) in steps(result), messages(result)
         cluster.heal_until_whole(cluster, replicas=1)
         wait_healthy(cluster)
@@ -135,6 +139,12 @@ def test_cluster_is_reconnected_after_all_pods_get_new_addresses() -> None:
         cluster.heal_until_whole(pods())
 
 
+@pytest.mark.extended(
+    covered_by=(
+        "test_cluster_survives_the_loss_of_a_host_after_a_rolling_restart",
+        "test_nodes_that_return_empty_become_replicas_and_the_next_member_may_stop",
+    )
+)
 def test_rolling_playbook_restarts_every_redis_node_without_losing_a_write(ansible: Ansible) -> None:
     slots_at_stop = []
 
