@@ -44,7 +44,13 @@ def run_two_controllers(scene: FaultSetup) -> None:
             controller.stop()
 
 
-PHASES = ["discover", "observe", "confirm", "settle", "prune", "connect"]
+BEFORE_ANY_CHANGE = pytest.mark.extended(covered_by="test_next_run_converges_after_a_killed_run")
+PHASES = [
+    *(pytest.param(one, marks=BEFORE_ANY_CHANGE) for one in ("discover", "observe", "confirm")),
+    "settle",
+    "prune",
+    "connect",
+]
 
 
 @pytest.mark.parametrize("phase", PHASES)

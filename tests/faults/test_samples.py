@@ -16,7 +16,18 @@ SIZE = 8
 RUNS = 8
 
 
-@pytest.mark.parametrize(("members", "via_cache"), [(9, ""), (12, ""), (12, ", from a cache")])
+@pytest.mark.parametrize(
+    ("members", "via_cache"),
+    [
+        (9, ""),
+        pytest.param(
+            12,
+            "",
+            marks=pytest.mark.extended(covered_by="test_dns_answers_with_random_subsets_of_the_nodes_cause_no_prune"),
+        ),
+        (12, ", from a cache"),
+    ],
+)
 def test_dns_answers_with_random_subsets_of_the_nodes_cause_no_prune(
     rows: list[Row], members: int, via_cache: str
 ) -> None:

@@ -95,10 +95,16 @@ def test_one_node_is_pruned_and_another_is_connected_in_the_same_round(five_node
 
 
 @pytest.mark.long
-def test_pruning_one_of_twenty_live_nodes_keeps_all_other_links(
-    capsys: pytest.CaptureFixture[str],
-) -> None:
-    tries = 20
+@pytest.mark.parametrize(
+    "tries",
+    [
+        5,
+        pytest.param(
+            20, marks=pytest.mark.extended(covered_by="test_pruning_one_of_twenty_live_nodes_keeps_all_other_links")
+        ),
+    ],
+)
+def test_pruning_one_of_twenty_live_nodes_keeps_all_other_links(capsys: pytest.CaptureFixture[str], tries: int) -> None:
     costs = {}
     with beams(20) as nodes:
         join(nodes)
@@ -129,7 +135,15 @@ def test_several_live_nodes_are_pruned_at_once() -> None:
         assert is_whole(staying)
 
 
-@pytest.mark.parametrize("sizes", [pytest.param((12, 8), marks=pytest.mark.long), (6, 5, 1)])
+@pytest.mark.parametrize(
+    "sizes",
+    [
+        pytest.param(
+            (12, 8), marks=pytest.mark.extended(covered_by="test_split_cluster_is_healed_without_losing_a_link")
+        ),
+        (6, 5, 1),
+    ],
+)
 def test_split_cluster_is_healed_without_losing_a_link(sizes: Sequence[int]) -> None:
     with beams(sum(sizes)) as nodes:
         rest = list(nodes)
@@ -207,6 +221,7 @@ def test_frozen_undesired_node_is_not_pruned() -> None:
         assert lost_links(nodes) == {}
 
 
+@pytest.mark.long
 def test_a_frozen_member_is_kept_as_long_as_discovery_lists_it() -> None:
     with beams(4) as nodes:
         join(nodes)
@@ -233,6 +248,7 @@ def test_pruned_node_that_keeps_reconnecting_is_reported_after_one_round() -> No
         assert lost_links(staying, but=[stray]) == {}
 
 
+@pytest.mark.extended(covered_by="test_node_that_never_responds_is_unreachable")
 def test_unresponsive_nodes_time_out_in_parallel_and_the_others_converge() -> None:
     with beams(4) as nodes:
         holes = [socket.create_server((address, nodes[0].port)) for address in loopback_addresses(10)]
@@ -339,6 +355,7 @@ _ERASING_JOIN = """
 """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("members", [[1], [1, 3]], ids=["one member", "two members"])
 def test_wrapper_that_the_manual_advises_erases_no_member(members) -> None:
     with beams(4, connect_all=False) as nodes:
@@ -431,6 +448,7 @@ def test_member_that_is_discovered_under_another_name_is_not_pruned() -> None:
         assert lost_links(nodes) == {}
 
 
+@pytest.mark.long
 def test_prune_is_not_reported_as_done_if_no_member_can_confirm_it(monkeypatch: pytest.MonkeyPatch) -> None:
     with beams(3) as nodes:
         join(nodes)

@@ -57,6 +57,7 @@ def test_tls_cluster_is_healed_and_pruning_a_node_keeps_the_others_connected(
         assert heal(staying, driver_config=driver_config)["changed"] is False
 
 
+@pytest.mark.long
 def test_member_with_a_bad_certificate_is_reported_and_the_others_converge(
     authority: CertificateAuthority, driver_config: dict[str, Any], tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -82,6 +83,9 @@ def test_member_with_a_bad_certificate_is_reported_and_the_others_converge(
         assert is_whole(healthy)
 
 
+@pytest.mark.extended(
+    covered_by=("test_node_that_never_responds_is_unreachable", "test_frozen_tls_node_is_reported_as_unresponsive")
+)
 def test_unresponsive_node_delays_the_run_by_only_one_timeout(
     authority: CertificateAuthority, driver_config: dict[str, Any]
 ) -> None:

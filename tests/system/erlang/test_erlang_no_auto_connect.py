@@ -27,6 +27,7 @@ def _isolate_all(nodes: Sequence[Beam]) -> None:
     wait_until(lambda: not any(node.peers() for node in nodes), 30, "all to be alone")
 
 
+@pytest.mark.long
 def test_split_is_healed_without_losing_a_link_when_auto_connect_is_off(six_nodes: list[Beam]) -> None:
     _isolate_all(six_nodes)
     for half in (six_nodes[:3], six_nodes[3:]):

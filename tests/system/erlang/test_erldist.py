@@ -300,13 +300,12 @@ class TestConnectionErrors:
 
     @pytest.mark.long
     @pytest.mark.isolated
-    @pytest.mark.parametrize(("port", "kind"), [(None, EpmdUnreachable), (1, NodeUnreachable)])
-    @pytest.mark.parametrize("host", ["x" * 64 + ".invalid", "a\0b", "1:2:3"])
-    def test_connecting_to_a_node_with_an_invalid_host_name_fails(
-        self, host: str, port: int | None, kind: type[Exception]
-    ) -> None:
-        with pytest.raises(kind, match="does not resolve"):
-            asyncio.run(NodeConnection.open(f"a@{host}", cookie=COOKIE, port=port, timeout=20))
+    def test_connecting_to_a_node_with_an_invalid_host_name_fails(self, subtests: pytest.Subtests) -> None:
+        """The cases share one test, because each isolated test starts another pytest."""
+        for host in ("x" * 64 + ".invalid", "a\0b", "1:2:3"):
+            for port, kind in ((None, EpmdUnreachable), (1, NodeUnreachable)):
+                with subtests.test(host=repr(host), port=port), pytest.raises(kind, match="does not resolve"):
+                    asyncio.run(NodeConnection.open(f"a@{host}", cookie=COOKIE, port=port, timeout=20))
 
     @pytest.mark.parametrize("name", ["app", "@host", "app@", ""])
     def test_invalid_node_name_is_reported(self, name: str) -> None:

@@ -142,6 +142,14 @@ def test_rejected_object_or_copy_for_staging_leaves_the_schedule(schedule: Sched
     refused = schedule.run(inventories=[str(schedule.inventory)])
     assert f"It heals chat of {production}" in refused.text, refused.output
     assert dump(control.objects) == before
+
+
+@pytest.mark.extended
+def test_schedule_with_another_topology_names_the_one_that_it_replaces(schedule: Schedule, control: Control) -> None:
+    schedule.topologies(chat_in(control, "prod"))
+    production = schedule.inventory
+    schedule.run().ok()
+    schedule.inventory = production.with_name("staging.cluster.yml")
     schedule.topologies({"talk": chat_in(control, "prod")["chat"]})
     renamed = schedule.run(inventories=[str(schedule.inventory)]).ok()
     assert f"Heals: talk ({schedule.inventory}). No longer: chat ({production})" in renamed.text
