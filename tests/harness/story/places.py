@@ -217,6 +217,7 @@ class DynamicLoop(_Loop):
     """
 
     _HOSTS = "/var/lib/hosts.json"
+    _INTERVAL = 5
     _process: subprocess.Popen[str] | None = None
 
     def list_hosts(self, hosts: Sequence[SshMachine]) -> None:
@@ -231,7 +232,7 @@ class DynamicLoop(_Loop):
         del self.site.files["inventory/hosts.ini"]
         self.site.files["inventory/cloud.sh"] = f"#!/bin/sh\ncat {self._HOSTS}\n"
         super().publish()
-        options = {"schedule_systemd_start": False, "schedule_trial": False, "schedule_interval": 5}
+        options = {"schedule_systemd_start": False, "schedule_trial": False, "schedule_interval": self._INTERVAL}
         options["schedule_watch"] = True  # must not break a topology whose source cannot be watched
         faster = {"schedule_systemd_settings": {"Environment": FAST_START_WORDS}}
         self.output.append(self.user.run(f"{_SCHEDULE} -e {shlex.quote(json.dumps(options | faster))}"))
@@ -248,6 +249,16 @@ class DynamicLoop(_Loop):
         reader.join(TIMEOUT)
         assert not reader.is_alive(), "a process of the loop still runs"
         assert process.wait() in (0, -signal.SIGTERM), f"systemd would take {process.returncode} for a failure"
+
+
+class QuickDynamicLoop(DynamicLoop):
+    """The same loop, which removes an unlisted member after 15 seconds instead of five minutes."""
+
+    _INTERVAL = 20  # each poll starts Ansible
+
+    def set_up(self) -> None:
+        super().set_up()
+        self.site.files["app.cluster.yml"] += "    policy: {absent_for: 15}\n"
 
 
 class Pod(Place):

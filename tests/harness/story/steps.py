@@ -22,6 +22,11 @@ def run_story(kind: Callable[[Site], Place]) -> None:
     _run_in(kind, lambda place: _Story(place).run())
 
 
+def run_brief_story(kind: Callable[[Site], Place]) -> None:
+    """Join all hosts at once and restart only one, before the same crash and retirement."""
+    _run_in(kind, lambda place: _Story(place).run_briefly())
+
+
 def run_operations(kind: Callable[[Site], Place]) -> None:
     """Stop a node, retire nodes, rotate the cookie and pause, under a schedule that starts its own runs."""
     _run_in(kind, _operate)
@@ -78,10 +83,7 @@ class _Story:
 
     def run(self) -> None:
         place, hosts = self._place, self._place.site.machines
-        web1, web2, web3, web4, web5 = hosts
-        place.list_hosts(hosts[:3])
-        self._settle(hosts[:3], (JOINED, web2), (JOINED, web3))
-        self._check_verdict("whole 3/3")
+        self._form_cluster(hosts[:3])
 
         # In a loop, the hook's process for web4 still runs when web5 appears.
         for count in (4, 5):
@@ -91,11 +93,29 @@ class _Story:
 
         # A loop sees each restart. Elsewhere, all restarts fall between two runs.
         for group in [[one] for one in hosts] if place.is_loop else [hosts]:
-            for host in group:
-                restart(host)
-            self._settle(hosts, *((event, host) for host in group for event in (LEFT, JOINED)))
+            self._restart(group)
         self._check_verdict("whole 5/5")
+        self._crash_and_retire()
 
+    def run_briefly(self) -> None:
+        hosts = self._place.site.machines
+        self._form_cluster(hosts)
+        self._restart(hosts[2:3])
+        self._crash_and_retire()
+
+    def _form_cluster(self, hosts: Sequence[SshMachine]) -> None:
+        self._place.list_hosts(hosts)
+        self._settle(hosts, *((JOINED, host) for host in hosts[1:]))
+        self._check_verdict(f"whole {len(hosts)}/{len(hosts)}")
+
+    def _restart(self, group: Sequence[SshMachine]) -> None:
+        for host in group:
+            restart(host)
+        self._settle(self._place.site.machines, *((event, host) for host in group for event in (LEFT, JOINED)))
+
+    def _crash_and_retire(self) -> None:
+        place = self._place
+        web1, web2, web3, web4, web5 = place.site.machines
         web2.run("sh", "-c", "kill -KILL $(cat /run/service.pid)")
         self._settle([web1, web3, web4, web5], (LEFT, web2))
         self._check_verdict("not whole 4/5")

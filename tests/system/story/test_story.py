@@ -17,19 +17,27 @@ from tests.harness.story.places import (
     CronFromHome,
     DynamicLoop,
     Place,
+    QuickDynamicLoop,
     SystemdFromHome,
     SystemdLoop,
 )
 from tests.harness.story.site import members_on, running_site
-from tests.harness.story.steps import run_operations, run_story
+from tests.harness.story.steps import run_brief_story, run_operations, run_story
 
 pytestmark = pytest.mark.timeout(1800)
+_ALSO_BRIEFLY = pytest.mark.extended(covered_by="test_project_handles_a_restart_a_crash_and_a_retirement")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("place", [QuickDynamicLoop, AwxObjects])
+def test_project_handles_a_restart_a_crash_and_a_retirement(place: type[Place]) -> None:
+    run_brief_story(place)
 
 
 @pytest.mark.parametrize(
     "place",
     [
-        *(pytest.param(one, marks=pytest.mark.long) for one in (DynamicLoop, AwxObjects)),
+        *(pytest.param(one, marks=_ALSO_BRIEFLY) for one in (DynamicLoop, AwxObjects)),
         *(pytest.param(one, marks=pytest.mark.extended) for one in (ByHand, Cron, AwxRole)),
     ],
 )
