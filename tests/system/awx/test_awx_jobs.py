@@ -5,7 +5,7 @@
 
 import json
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -222,8 +222,8 @@ def test_advised_workflow_removes_a_member_that_no_list_has_had(tmp_path: Path, 
         assert (is_whole(chat[:2]), chat[2].peers()) == (True, set()), last.output
 
 
-@pytest.mark.long
-def test_operations_share_the_state_of_the_schedule_and_are_removed_with_it(tmp_path: Path, controller: Awx) -> None:
+def _run_operations(tmp_path: Path, controller: Awx) -> Callable[..., str]:
+    """Install the schedule and check the job of each operation. Return a function that runs the role again."""
     with beams(2, basename="chat") as chat, tmp_path.joinpath("done").open("w+") as done:
         repository = controller.repositories[_URL] = _repository(tmp_path, chat)
         (repository / "work.yml").write_text(f"- shell: echo {{{{ rolling_node.host }}}} >>{done.name}")
@@ -256,6 +256,22 @@ def test_operations_share_the_state_of_the_schedule_and_are_removed_with_it(tmp_
     def run_role(**changes: Any) -> str:
         return ansible.playbook(str(repository / "schedule.yml"), "-e", json.dumps(options | changes)).ok().text
 
+    return run_role
+
+
+@pytest.mark.long
+def test_operations_share_the_state_of_the_schedule(tmp_path: Path, controller: Awx) -> None:
+    _run_operations(tmp_path, controller)
+
+
+@pytest.mark.extended(
+    covered_by=(
+        "test_operations_share_the_state_of_the_schedule",
+        "test_awx_objects_in_another_organization_or_in_use_are_not_removed",
+    )
+)
+def test_operations_follow_the_options_and_are_removed_with_the_schedule(tmp_path: Path, controller: Awx) -> None:
+    run_role = _run_operations(tmp_path, controller)
     (tmp_path / "cookie").write_text("the-cookie-after-a-rotation")
     again = run_role()
     assert ("changed=0" in again, "encrypted data" in again) == (True, False), again

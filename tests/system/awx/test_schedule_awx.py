@@ -198,7 +198,7 @@ def test_connection_and_login_errors_are_explained(schedule: Scheduler, controll
     assert controller.made == []
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_missing_awx_collection_error_has_the_install_command(schedule: Scheduler, tmp_path: Path) -> None:
     schedule.ansible = Ansible(tmp_path)
     schedule.fails("needs the collection awx.awx", "ansible-galaxy collection install")

@@ -13,6 +13,7 @@ from tests.harness.awx.jobs import Jobs
 from tests.harness.awx.team import HEAL, TeamTemplate, refused
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, static_mesh
 from tests.harness.schedule.awx import Scheduler
+from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
 
@@ -41,10 +42,28 @@ def _task(module: str, **options: object) -> dict[str, object]:
     return {f"selfheal.cluster.{module}": {"topology": "chat", **options}}
 
 
-def test_job_without_state_changes_nothing_until_the_state_is_turned_off(
+@pytest.mark.timeout(1800)
+def test_team_template_changes_a_cluster_only_with_a_lasting_state_or_none(
     schedule: Scheduler, jobs: Jobs, nodes: list[Beam]
 ) -> None:
+    """The cases share one installation, which is slow. Only the last one stores a state."""
     team = TeamTemplate(schedule.controller, jobs)
+    _check_job_without_state_changes_nothing_until_the_state_is_turned_off(team, nodes)
+    _reset(team, nodes)
+    _check_role_needs_the_state_too(team, nodes)
+    _reset(team, nodes)
+    _check_job_with_the_volume_of_the_schedule_obeys_its_pause(team, nodes, jobs, schedule.volume)
+
+
+def _reset(team: TeamTemplate, nodes: list[Beam]) -> None:
+    team.set_variables()
+    nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
+    wait_until(lambda: not any(node.peers() for node in nodes), 30, "the nodes to disconnect")
+
+
+def _check_job_without_state_changes_nothing_until_the_state_is_turned_off(
+    team: TeamTemplate, nodes: list[Beam]
+) -> None:
     for output in (team.fails(), team.fails(job_type="check")):
         assert f"cannot see a pause or a maintenance, so nothing was changed: its state {_ENDS}" in output
         assert "add topology_memory: false" in output
@@ -70,15 +89,14 @@ def test_job_without_state_changes_nothing_until_the_state_is_turned_off(
     assert not team.succeeds([HEAL, _task("maintenance", node=nodes[0].name, state="absent")]).changed
 
 
-def test_job_with_the_volume_of_the_schedule_obeys_its_pause(
-    schedule: Scheduler, jobs: Jobs, nodes: list[Beam]
+def _check_job_with_the_volume_of_the_schedule_obeys_its_pause(
+    team: TeamTemplate, nodes: list[Beam], jobs: Jobs, volume: Path
 ) -> None:
-    team = TeamTemplate(schedule.controller, jobs)
     (paused,) = jobs.launch("selfheal pause", extra_data={"for": "1h"})
     assert paused.status == "successful", paused.output
     assert "add only topology_memory: <schedule_memory_path>" in team.fails()
 
-    team.set_variables(topology_memory=str(schedule.volume / "state"))
+    team.set_variables(topology_memory=str(volume / "state"))
     team.succeeds([{**HEAL, "register": "result"}, {"assert": {"that": "result.memory.paused is string"}}])
     assert nodes[0].peers() == set()
 
@@ -87,8 +105,7 @@ def test_job_with_the_volume_of_the_schedule_obeys_its_pause(
     assert is_whole(nodes)
 
 
-def test_role_needs_the_state_too(schedule: Scheduler, jobs: Jobs, nodes: list[Beam]) -> None:
-    team = TeamTemplate(schedule.controller, jobs)
+def _check_role_needs_the_state_too(team: TeamTemplate, nodes: list[Beam]) -> None:
     tasks = [{"include_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology_name": "chat"}}]
     assert "add topology_memory: false" in team.fails(tasks)
     assert nodes[0].peers() == set()

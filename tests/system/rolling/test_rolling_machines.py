@@ -139,13 +139,24 @@ def test_unreachable_host_keeps_its_maintenance_only_if_a_task_may_have_run(etcd
     assert site.restarted == []
 
 
-def test_own_play_needs_serial_and_then_finds_each_member_by_its_host(etcd: tuple[Site, Members]) -> None:
-    site, members = etcd
+def test_own_play_needs_serial(etcd: tuple[Site, Members]) -> None:
+    site, _members = etcd
     site.write("batch.yml", GUIDE["upgrade.yml"].replace("serial: 1", "any_errors_fatal: true"))
     run = site.ansible.playbook("batch.yml", *INVENTORY)
     assert [(line["result"]["changed"], "serial: 1" in line["result"]["msg"]) for line in run.results] == [
         (False, True)
     ] * 3
+    assert (site.restarted, in_maintenance(site)) == ([], [])
+
+
+@pytest.mark.extended(
+    covered_by=(
+        "test_documented_rolling_play_waits_for_a_lagging_member_and_restarts_all_members",
+        "test_machines_with_two_redis_nodes_reboot_once_and_only_as_replicas",
+    )
+)
+def test_own_play_finds_each_member_by_its_host(etcd: tuple[Site, Members]) -> None:
+    site, members = etcd
     site.ansible.playbook("upgrade.yml", *INVENTORY).ok()
     assert site.restarted == [member.address for member in members]
 

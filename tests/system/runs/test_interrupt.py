@@ -32,6 +32,13 @@ both_ways = pytest.mark.parametrize(
 pytestmark = pytest.mark.long
 
 
+def module_only_at_night(test: str) -> pytest.MarkDecorator:
+    """Like ``both_ways``. A module differs only in how it gets the signal, which another test covers in CI."""
+    other = "test_no_node_is_pruned_if_the_run_is_interrupted_while_confirming_the_prune"
+    as_module = pytest.param(True, id="as a module", marks=pytest.mark.extended(covered_by=(test, other)))
+    return pytest.mark.parametrize("packed", [pytest.param(False, id="in process"), as_module])
+
+
 def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
     return static_mesh(
         nodes, topology="chat", policy={"scope": ["app@*"], "confirmation_interval": LONG, "prune_live": True, **policy}
@@ -86,7 +93,15 @@ def test_no_node_is_pruned_if_the_run_is_interrupted_while_confirming_the_prune(
 
 
 @both_ways
-@pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGKILL])
+@pytest.mark.parametrize(
+    "number",
+    [
+        pytest.param(
+            signal.SIGHUP, marks=pytest.mark.extended(covered_by="test_loop_stops_when_its_playbook_is_killed")
+        ),
+        signal.SIGKILL,
+    ],
+)
 def test_loop_stops_when_its_playbook_is_killed(ansible: Ansible, number: signal.Signals, packed: bool) -> None:
     with beams(2) as nodes:
         with run(ansible, {**topology(nodes), "duration": LONG}, packed) as running:
@@ -98,6 +113,7 @@ def test_loop_stops_when_its_playbook_is_killed(ansible: Ansible, number: signal
         wait_until(lambda: nodes[0].names("nodes(hidden)") == frozenset(), EXIT_TIMEOUT, "the connection to be closed")
 
 
+@pytest.mark.extended
 @both_ways
 def test_interrupt_does_not_wait_for_an_unresponsive_source(ansible: Ansible, packed: bool) -> None:
     with beams(1) as nodes, faulty_nameserver(silence) as server:
@@ -130,7 +146,7 @@ def test_interrupt_stops_a_gossip_listener_under_a_packet_flood(
         assert running.result["changed"] is False
 
 
-@both_ways
+@module_only_at_night("test_interrupt_finishes_the_current_prune_and_starts_no_connect")
 @pytest.mark.parametrize("signals", [1, 2], ids=["once", "twice"])
 def test_interrupt_finishes_the_current_prune_and_starts_no_connect(
     ansible: Ansible, signals: int, packed: bool
@@ -164,7 +180,7 @@ def test_interrupt_finishes_the_current_prune_and_starts_no_connect(
         assert heal([*staying, newcomer], policy={"fence": True})["converged"]
 
 
-@both_ways
+@module_only_at_night("test_interrupt_verifies_the_running_command_and_starts_no_other")
 def test_interrupt_verifies_the_running_command_and_starts_no_other(
     ansible: Ansible, tmp_path: Path, packed: bool
 ) -> None:

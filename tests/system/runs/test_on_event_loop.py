@@ -71,11 +71,12 @@ def _play(of_play, **keywords):
     return [{"hosts": "localhost", "gather_facts": False, "connection": of_play, "tasks": [block]}]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("playbook", "arguments", "is_local"),
     [
         (CONVERGE, (), False),
-        (CONVERGE, ("--connection=local",), True),
+        pytest.param(CONVERGE, ("--connection=local",), True, marks=pytest.mark.extended),
         (_play("ssh"), (), False),
         (_play("local", connection="ssh"), (), False),
     ],
@@ -125,7 +126,7 @@ def test_hook_of_a_delegated_role_runs_where_the_role_does(hooked, hosts):
     assert ("only when this loop ends" in run.text) == (hosts == "web1"), run.text
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_members_are_read_after_a_slow_start_of_the_hooks_process(hooked):
     wait = f"cd {hooked.home}; while [ -e slow ]; do touch waits; sleep 0.1; done"
     hooked.write("hosts.sh", f"""#!/bin/sh\n{wait}\necho '{{"_meta": {{"hostvars": {{}}}}}}'\n""")
@@ -159,6 +160,7 @@ def test_event_is_repeated_if_the_refresh_of_the_inventory_drops_its_topology(ho
             hooked.receiver.wait_for("member_joined", nodes[1].name)
 
 
+@pytest.mark.extended(covered_by="test_delegated_task_runs_on_the_controller_only_if_the_user_says_so")
 def test_loop_whose_duration_is_over_delivers_its_last_events(hooked):
     with beams(2) as nodes:
         hooked.define(nodes)
@@ -166,7 +168,7 @@ def test_loop_whose_duration_is_over_delivers_its_last_events(hooked):
     assert [one["event"] for one in hooked.receiver.posts] == ["member_joined", "joined", "verdict_changed"]
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_events_survive_a_failing_receiver_and_a_killed_loop_and_two_loops_deliver_them_once(hooked):
     receiver = hooked.receiver
     with beams(4) as nodes:

@@ -52,6 +52,7 @@ def define_task_files(hooked: Project, connect: dict[str, Any]) -> None:
     hooked.write("app.cluster.yml", {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": topology}})
 
 
+@pytest.mark.extended
 def test_error_line_and_rescue_section_have_the_cause(hooked: Project) -> None:
     calls = [{"import_role": ROLE}, {"include_role": ROLE}, {"include_role": {**ROLE, "tasks_from": "status"}}]
     rescue = [show("[ansible_failed_result.msg, converge_result.msg]")]
@@ -99,6 +100,7 @@ def test_role_with_ignore_errors_does_not_count_a_failed_task_file_as_done(hooke
     assert "the switch is locked" in str(result["steps"])
 
 
+@pytest.mark.extended
 def test_role_report_names_its_own_variables_if_it_has_no_file(hooked: Project) -> None:
     define_task_files(hooked, {"debug": {}})
     run = hooked.run(playbook=play({"import_role": {"name": "selfheal.cluster.report"}}))

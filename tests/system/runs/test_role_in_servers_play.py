@@ -67,7 +67,7 @@ def test_connection_variables_of_the_play_apply_only_to_its_servers(hooked, has_
         )
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_role_runs_once_for_each_batch_and_for_any_host_that_wants_it(hooked):
     with beams(2) as nodes:
         hooked.define(nodes, on_event=None)
@@ -115,6 +115,12 @@ def test_loop_in_a_play_for_servers_delivers_its_events_at_once(hooked):
             hooked.receiver.wait_for("joined", nodes[1].name)
 
 
+@pytest.mark.extended(
+    covered_by=(
+        "test_failure_of_the_role_or_of_its_hook_stops_all_hosts",
+        "test_call_with_the_names_of_two_topologies_is_refused",
+    )
+)
 def test_healthy_role_has_three_tasks_and_a_failure_shows_its_cause_once(hooked):
     with beams(2) as nodes:
         hooked.define(nodes)

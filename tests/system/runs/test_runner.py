@@ -166,6 +166,7 @@ def test_runner_respects_earlier_plays(ansible: Ansible, tmp_path: Path) -> None
             assert not is_whole(one)
 
 
+@pytest.mark.extended(covered_by="test_when_condition_and_hook_errors_are_evaluated_per_topology")
 def test_hook_option_that_is_not_a_path_fails_every_topology(ansible: Ansible, tmp_path: Path) -> None:
     alone = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
     file = inventory(tmp_path, chat=alone, web=alone)
@@ -237,7 +238,7 @@ def test_loop_stops_when_its_parent_is_killed(ansible: Ansible, tmp_path: Path, 
         assert is_whole(nodes)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_playbook_writes_the_events_of_a_loop_to_its_events_file(ansible: Ansible, tmp_path: Path) -> None:
     """Two topologies share a file beside the cluster file, and each event is still printed once."""
     events = tmp_path / "events.jsonl"
@@ -327,6 +328,7 @@ def test_credential_plugin_runs_once_for_all_topologies(ansible: Ansible, tmp_pa
         assert (plugin.runs, len(api.requests)) == (1, 3)
 
 
+@pytest.mark.extended
 def test_loops_for_topologies_in_one_namespace_share_a_kubernetes_watch(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes, kube_api() as api:
         topologies = {}
@@ -368,7 +370,17 @@ def recap(output: str) -> dict[str, tuple[int, int]]:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("options", [(), ("-v",), ("-e", "converge_together=false")], ids=["plain", "-v", "tasks"])
+@pytest.mark.parametrize(
+    "options",
+    [
+        (),
+        pytest.param(
+            ("-v",), marks=pytest.mark.extended(covered_by="test_each_topology_has_its_own_result_and_recap_line")
+        ),
+        ("-e", "converge_together=false"),
+    ],
+    ids=["plain", "-v", "tasks"],
+)
 def test_each_topology_has_its_own_result_and_recap_line(ansible: Ansible, tmp_path: Path, options) -> None:
     with beams(1) as healthy, beams(2, basename="web") as split:
         broken = static_mesh(healthy, config={"nodez": []})
@@ -390,6 +402,7 @@ def test_each_topology_has_its_own_result_and_recap_line(ansible: Ansible, tmp_p
     assert by_runner == (set() if "-e" in options else {"broken", "healthy", "split"})
 
 
+@pytest.mark.extended
 def test_task_that_shows_a_diff_reports_the_change_of_that_topology_only(ansible: Ansible, tmp_path: Path) -> None:
     with beams(1) as healthy, beams(2, basename="web") as split:
         file = inventory(tmp_path, healthy=static_mesh(healthy), split=static_mesh(split))

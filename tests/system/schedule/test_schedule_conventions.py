@@ -45,6 +45,7 @@ def test_role_with_ignore_errors_leaves_a_foreign_file_and_lets_the_play_continu
     assert run.results[-1]["result"]["msg"] == "the play continues"
 
 
+@pytest.mark.extended
 def test_rescue_section_gets_the_cause_of_an_invalid_secret(ansible: Ansible) -> None:
     task = {"block": [{"import_role": {"name": SCHEDULE}}], "rescue": [{"debug": {"var": "ansible_failed_result.msg"}}]}
     run = run_tasks(ansible, [task], backend="cron", secrets={"COOKIE": ""}).ok()

@@ -47,12 +47,30 @@ def scheduled_run(schedule: Scheduler) -> str:
     return " ".join(schedule.host.read(OUTPUT).split())
 
 
-def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_member(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    "sizes",
+    [
+        pytest.param((3, 4), id="growth"),
+        pytest.param(
+            (3, 4, 3, 4),
+            id="revert",
+            marks=pytest.mark.extended(
+                covered_by=(
+                    "test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_member",
+                    "test_fresh_checkout_of_each_commit_may_return_to_an_earlier_list",
+                )
+            ),
+        ),
+    ],
+)
+def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_member(
+    tmp_path: Path, sizes: Sequence[int]
+) -> None:
     origin = Origin(tmp_path)
     with scheduler(tmp_path, **OPTIONS) as schedule, beams(4) as nodes:
         laptop = origin.clone().commit(listing(nodes[:3])).push()
         first = laptop.head
-        for listed in (nodes[:3], nodes, nodes[:3], nodes):
+        for listed in (nodes[:size] for size in sizes):
             laptop.commit(listing(listed)).push()
             assert WARNING not in install(schedule, origin.clone(depth=1), schedule_trial=False).output
             assert re.search(WHOLE, scheduled_run(schedule))
@@ -72,6 +90,14 @@ def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_me
         assert (changed(again), WARNING in again.output) == (0, False)
 
 
+@pytest.mark.extended(
+    covered_by=(
+        "test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_member",
+        "test_trial_that_does_not_prove_the_job_fails_the_installation",
+        "test_installation_learns_which_running_members_an_old_list_omits_only_if_members_answer",
+        "test_no_wanted_member_is_removed_and_the_newest_commit_is_never_behind",
+    )
+)
 def test_list_without_git_becomes_current_once_it_omits_no_running_member(tmp_path: Path) -> None:
     origin = Origin(tmp_path)
     with scheduler(tmp_path, **OPTIONS) as schedule, beams(3) as nodes:
@@ -141,6 +167,13 @@ def test_runs_by_hand_report_a_failing_schedule_and_obey_a_pause_under_another_n
         assert ("no changes are made until" in named, "has the same nodes" in named) == (True, False)
 
 
+@pytest.mark.extended(
+    covered_by=(
+        "test_trial_does_not_take_a_node_of_the_schedules_last_list_for_a_guest",
+        "test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_member",
+        "test_no_wanted_member_is_removed_and_the_newest_commit_is_never_behind",
+    )
+)
 def test_trial_announces_the_removal_of_a_replaced_node(tmp_path: Path) -> None:
     laptop = Origin(tmp_path).clone()
     with scheduler(tmp_path, **OPTIONS) as schedule, beams(4) as nodes:

@@ -7,6 +7,8 @@ import json
 import re
 import shlex
 import subprocess
+from collections.abc import Generator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -73,7 +75,22 @@ def test_ordinary_user_beside_the_cron_job_of_root(tmp_path: Path) -> None:
         assert is_whole(nodes)
 
 
-@pytest.mark.parametrize("trial", [True, False])
+@pytest.mark.parametrize(
+    "trial",
+    [
+        True,
+        pytest.param(
+            False,
+            marks=pytest.mark.extended(
+                covered_by=(
+                    "test_installation_during_a_pause_fails_until_the_file_has_the_pause",
+                    "test_pause_fails_on_the_controller_that_has_installed_a_schedule_elsewhere",
+                    "test_installation_without_a_trial_needs_a_file_that_keeps_the_pause",
+                )
+            ),
+        ),
+    ],
+)
 def test_installation_during_a_pause_fails_until_the_file_has_the_pause(tmp_path: Path, trial: bool) -> None:
     options = {"backend": "cron", "cron_user": "nobody", "inventories": [FILE], "trial": trial}
     with scheduler(tmp_path, **options) as schedule, beams(2) as nodes:
@@ -112,8 +129,12 @@ def test_pause_fails_on_the_controller_that_has_installed_a_schedule_elsewhere(t
     assert "so it was not installed" in install().text
 
 
-def test_staging_is_apart_from_the_schedule_of_production(tmp_path: Path) -> None:
-    """One cluster file has a template, which each inventory fills with its own nodes."""
+@contextmanager
+def staging_beside_production(tmp_path: Path) -> Generator[tuple[Scheduler, str]]:
+    """One cluster file has a template, which each inventory fills with its own nodes.
+
+    Check that staging stays apart, and then yield the schedule of production and the inventory of staging.
+    """
     production, staging = f"{HOME}/production.json", f"{HOME}/staging.json"
     options = {"backend": "cron", "cron_user": "root", "inventories": [production, FILE], "trial": True}
     with scheduler(tmp_path, **options) as schedule, beams(4) as nodes:
@@ -143,10 +164,19 @@ def test_staging_is_apart_from_the_schedule_of_production(tmp_path: Path) -> Non
         assert is_whole(nodes[:2])
         assert "This applies to the schedule 'selfheal'" in pause_as_root(production)
         assert is_schedule_paused(schedule)
+        yield schedule, staging
 
+
+def test_staging_is_apart_from_the_schedule_of_production(tmp_path: Path) -> None:
+    with staging_beside_production(tmp_path) as (schedule, staging):
         refused = schedule.apply(schedule_inventories=[staging, FILE])
         assert (bool(refused.code), "another schedule_name" in refused.text) == (True, True), refused.text
         assert is_schedule_paused(schedule)
+
+
+@pytest.mark.extended(covered_by="test_staging_is_apart_from_the_schedule_of_production")
+def test_staging_is_installed_under_another_name_or_after_the_removal_of_production(tmp_path: Path) -> None:
+    with staging_beside_production(tmp_path) as (schedule, staging):
         assert (
             "Heals: chat (" in schedule.apply(schedule_inventories=[staging, FILE], schedule_name="staging").ok().text
         )
