@@ -40,7 +40,7 @@ def run(tests: Iterable[str], path: str, environment: Mapping[str, str]) -> Outc
     """
     with tempfile.TemporaryDirectory(prefix="releases-") as directory:
         report = Path(directory) / "report.xml"
-        command = [sys.executable, "-m", "pytest", "--quiet", "-m", "not extended", "-p", "no:cacheprovider"]
+        command = [sys.executable, "-m", "pytest", "--quiet", "-p", "no:cacheprovider"]
         command += [f"--numprocesses={(os.cpu_count() or 1) + 1}", "--dist=loadfile", "-c", "pyproject.toml"]
         command += [f"--junit-xml={report}", "-o", "junit_family=xunit1", *sorted(tests)]
         variables = {**os.environ, "PATH": path, **environment}

@@ -97,8 +97,15 @@ _redis_8 = replace(
     servers={"Redis": "8"},
 )
 _valkey = replace(_redis_8, name="valkey-9", servers={"Valkey": "9"})
+_mongodb = Suite("mongodb", CI, ("mongodb",), servers={"MongoDB": "8.0"}, workers=3, options="--dist=worksteal")
 _patroni = Suite("patroni-writes", CI, ("patroni",), kinds=("long",), workers=2)
 _galera = Suite("galera-writes", CI, ("galera",), kinds=("long",), packages=_GALERA, workers=2)
+
+
+def _rest(suite: Suite, kinds: tuple[str, ...]) -> Suite:
+    """Return the nightly suite with the tests of these kinds that a suite of CI leaves out."""
+    name = f"{suite.name.removesuffix('-writes')}-rest"
+    return replace(suite, name=name, stage=NIGHTLY, kinds=kinds, is_second_release=False, leaves=(suite,))
 
 
 def _release(name: str, servers: dict[str, str], debian: str = "") -> Suite:
@@ -129,7 +136,7 @@ _TABLE = (
     _erlang,
     Suite("faults", CI, ("faults",), workers=3),
     _khepri,
-    Suite("mongodb", CI, ("mongodb",), servers={"MongoDB": "8.0"}, workers=3, options="--dist=worksteal"),
+    _mongodb,
     _story,
     _kubernetes,
     _etcd,
@@ -163,11 +170,9 @@ _TABLE = (
     Suite("couchdb", CI, ("couchdb",), servers={"CouchDB": "3.3"}),
     *(Suite(f"gates-{name}", CI, command=f"{_NOX} {name}") for name in ("workflows", "extra-checks", "changelog")),
     # --- Only make test-all: other versions, slow tests of lesser risks, and random inputs ---
-    *(
-        replace(suite, name=f"{suite.name}-rest", stage=NIGHTLY, is_second_release=False, leaves=(suite,))
-        for suite in (_rabbitmq, _khepri, _redis, _redis_8, _valkey)
-    ),
-    Suite("extended", NIGHTLY, ("system",), kinds=("extended",), leaves=(_all_kubernetes,), workers=2),
+    *(_rest(suite, suite.kinds) for suite in (_rabbitmq, _redis)),
+    *(_rest(suite, KINDS[1:]) for suite in (_khepri, _redis_8, _valkey, _mongodb, _patroni, _galera)),
+    Suite("extended", NIGHTLY, ("system", "faults", "unit"), kinds=("extended",), leaves=(_all_kubernetes,), workers=3),
     _all_kubernetes,
     Suite("systemd", NIGHTLY, ("system",), kinds=("booted",), packages=_BOOTING),
     Suite("molecule-all", NIGHTLY, command=f"{_NOX} molecule"),
@@ -179,8 +184,6 @@ _TABLE = (
     # The importer has a time limit of its own, which it misses on busy cores.
     Suite("gates-galaxy-importer", NIGHTLY, workers=_EVERY_WORKER, command=f"{_NOX} galaxy-importer"),
     Suite("guides", NIGHTLY, ("guides",), kinds=KINDS, servers=_API, packages=(*_BOOTING, "buildah")),
-    replace(_patroni, name="patroni-rest", stage=NIGHTLY, kinds=("main",)),
-    replace(_galera, name="galera-rest", stage=NIGHTLY, kinds=("main",)),
     Suite(
         "databases",
         NIGHTLY,

@@ -47,7 +47,8 @@ def declared_blocks(source: str, *selectors: str) -> list[Block]:
 
 def pytest_configure(config: pytest.Config) -> None:
     if not config.inipath or config.inipath.name != "pyproject.toml":  # ansible-test has its own configuration
-        config.addinivalue_line("markers", "runs")
+        for mark in ("runs", "extended"):
+            config.addinivalue_line("markers", mark)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -41,6 +41,13 @@ def test_ci_runs_every_system_test_unless_a_mark_says_otherwise() -> None:
             assert test.is_in_ci is {"extended", "booted"}.isdisjoint(name for name, _ in test.marks), test.nodeid
 
 
+def test_ci_runs_every_test_that_covers_an_extended_one() -> None:
+    in_ci = {test.nodeid.partition("[")[0].rpartition("::")[2] for test in collect() if test.is_in_ci}
+    named = {name for test in collect() for mark, names in test.marks if mark == "extended" for name in names}
+    assert named
+    assert named - in_ci == set()
+
+
 @pytest.mark.parametrize(
     ("directory", "releases"),
     [("redis_cluster", ["redis-7.0", "redis-8", "valkey-9"]), ("rabbitmq", ["rabbitmq-3.10", "rabbitmq-4.2"])],

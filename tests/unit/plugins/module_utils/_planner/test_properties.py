@@ -21,7 +21,11 @@ from .plans import EXCLUSIVE, JOINS_ALONE, PAIRWISE, TRANSITIVE
 from .scenarios import OBSTACLES, REAL_RULES, SHARED_LIST_RULES, any_rules, arbitrary_scenarios, real_rules, scenarios
 
 
-@pytest.mark.parametrize("rules", REAL_RULES, ids=range(len(REAL_RULES)))
+@pytest.mark.parametrize(
+    "rules",
+    [rules if not index else pytest.param(rules, marks=pytest.mark.extended) for index, rules in enumerate(REAL_RULES)],
+    ids=range(len(REAL_RULES)),
+)
 def test_generated_test_scenarios_often_produce_non_empty_plans(rules) -> None:
     """Without this, the properties below could hold just because the plans are empty."""
     found = []
