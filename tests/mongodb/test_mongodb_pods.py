@@ -124,7 +124,6 @@ def test_pod_that_is_stored_under_its_address_is_reported_and_the_printed_comman
         recreate(pod, servers)
 
 
-@pytest.mark.extended
 @pytest.mark.isolated
 def test_learner_with_a_wrong_name_is_replaced_as_the_message_advises(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

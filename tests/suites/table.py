@@ -97,6 +97,7 @@ _redis_8 = replace(
     servers={"Redis": "8"},
 )
 _valkey = replace(_redis_8, name="valkey-9", servers={"Valkey": "9"})
+_faults = Suite("faults-guards", CI, ("faults",), workers=3)
 _mongodb = Suite("mongodb", CI, ("mongodb",), servers={"MongoDB": "8.0"}, workers=3, options="--dist=worksteal")
 _patroni = Suite("patroni-writes", CI, ("patroni",), kinds=("long",), workers=2)
 _galera = Suite("galera-writes", CI, ("galera",), kinds=("long",), packages=_GALERA, workers=2)
@@ -104,7 +105,7 @@ _galera = Suite("galera-writes", CI, ("galera",), kinds=("long",), packages=_GAL
 
 def _rest(suite: Suite, kinds: tuple[str, ...]) -> Suite:
     """Return the nightly suite with the tests of these kinds that a suite of CI leaves out."""
-    name = f"{suite.name.removesuffix('-writes')}-rest"
+    name = f"{suite.name.removesuffix('-writes').removesuffix('-guards')}-rest"
     return replace(suite, name=name, stage=NIGHTLY, kinds=kinds, is_second_release=False, leaves=(suite,))
 
 
@@ -134,7 +135,7 @@ _TABLE = (
     _rabbitmq,
     _redis,
     _erlang,
-    Suite("faults", CI, ("faults",), workers=3),
+    _faults,
     _khepri,
     _mongodb,
     _story,
@@ -171,8 +172,8 @@ _TABLE = (
     *(Suite(f"gates-{name}", CI, command=f"{_NOX} {name}") for name in ("workflows", "extra-checks", "changelog")),
     # --- Only make test-all: other versions, slow tests of lesser risks, and random inputs ---
     *(_rest(suite, suite.kinds) for suite in (_rabbitmq, _redis)),
-    *(_rest(suite, KINDS[1:]) for suite in (_khepri, _redis_8, _valkey, _mongodb, _patroni, _galera)),
-    Suite("extended", NIGHTLY, ("system", "faults", "unit"), kinds=("extended",), leaves=(_all_kubernetes,), workers=3),
+    *(_rest(suite, KINDS[1:]) for suite in (_khepri, _redis_8, _valkey, _faults, _mongodb, _patroni, _galera)),
+    Suite("extended", NIGHTLY, ("system", "unit"), kinds=("extended",), leaves=(_all_kubernetes,), workers=3),
     _all_kubernetes,
     Suite("systemd", NIGHTLY, ("system",), kinds=("booted",), packages=_BOOTING),
     Suite("molecule-all", NIGHTLY, command=f"{_NOX} molecule"),

@@ -268,6 +268,7 @@ def test_operations_share_the_state_of_the_schedule(tmp_path: Path, controller: 
     covered_by=(
         "test_operations_share_the_state_of_the_schedule",
         "test_awx_objects_in_another_organization_or_in_use_are_not_removed",
+        "test_removal_cancels_a_waiting_approval_and_waits_for_an_approved_job",
     )
 )
 def test_operations_follow_the_options_and_are_removed_with_the_schedule(tmp_path: Path, controller: Awx) -> None:

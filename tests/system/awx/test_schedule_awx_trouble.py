@@ -99,7 +99,7 @@ def test_awx_objects_in_another_organization_or_in_use_are_not_removed(schedule:
     assert schedule.ours() == {}
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_removal_cancels_a_waiting_approval_and_waits_for_an_approved_job(schedule: Scheduler, controller: Awx) -> None:
     schedule.run(awx_operations=["remove"]).ok()
     approved, waiting = (controller.start_workflow("selfheal remove") for _job in range(2))

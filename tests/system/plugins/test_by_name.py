@@ -194,12 +194,13 @@ def test_maintenance_with_a_record_on_each_server_stops_one_member_at_a_time(ans
         assert "WARNING" not in play(ansible, LISTS, advised, servers=2, serial=1).ok().output
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_error_of_fail_on_has_the_cause(ansible: Ansible) -> None:
     with beams(2) as nodes:
         nodes[1].kill()
         run = play(ansible, {"chat": static_mesh(nodes)}, {MEMBERSHIP: {"topology": "chat", "fail_on": "not_whole"}})
         assert mentions(results(run)[0]["msg"], "the verdict is ", nodes[1].name, "refused")
+        assert run.code == 2
 
 
 @pytest.mark.long

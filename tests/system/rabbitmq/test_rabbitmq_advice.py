@@ -104,14 +104,7 @@ def test_one_of_two_members_rejoins_with_an_empty_disk_while_the_other_keeps_run
             assert [shop.take(queue) for queue in queues] == [b"1"] * len(queues)
 
 
-@pytest.mark.extended(
-    covered_by=(
-        "test_replica_on_a_removed_node_is_reported_and_deleted_before_replicas_are_added",
-        "test_queue_shrink_command_is_advised_only_for_a_node_that_is_not_a_member",
-        "test_drained_broker_gets_no_replica_and_a_person_may_finish_the_job",
-        "test_rolling_restart_loses_no_confirmed_message_unless_that_is_accepted",
-    )
-)
+@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
 def test_commands_revive_a_member_and_remove_one_with_its_replicas(rabbits: Rabbits, heal: Heal) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)

@@ -142,7 +142,6 @@ def test_advised_restart_resumes_a_broker_that_a_partial_partition_has_paused(
             assert shop.take("orders") == b"1"
 
 
-@pytest.mark.extended(covered_by="test_forced_boot_is_advised_only_while_no_member_runs")
 def test_advised_forced_boot_starts_the_brokers_if_the_one_that_ran_last_is_lost(
     rabbits: Rabbits, tmp_path: Path
 ) -> None:

@@ -96,12 +96,7 @@ def test_queue_gets_back_the_replicas_of_two_dead_brokers(tmp_path: Path) -> Non
         assert len(staying[0].replicas("orders")) == 5
 
 
-@pytest.mark.extended(
-    covered_by=(
-        "test_node_takes_only_the_replicas_that_fit",
-        "test_drained_broker_gets_no_replica_and_a_person_may_finish_the_job",
-    )
-)
+@pytest.mark.extended
 def test_replica_of_a_dead_broker_goes_to_a_member_that_has_room(tmp_path: Path) -> None:
     with rabbits(5) as nodes:
         cluster(nodes)

@@ -46,7 +46,7 @@ def assert_serves(node: Rabbit, queues: Sequence[str], stream: str) -> None:
         assert [shop.take(name) for name in queues] == [b"old"] * len(queues)
 
 
-@pytest.mark.extended(covered_by="test_tolerance_is_that_of_the_weakest_replica_group")
+@pytest.mark.extended
 def test_queues_with_three_replicas_on_five_brokers_tolerate_one_failure(tmp_path: Path) -> None:
     with rabbits(5) as nodes:
         cluster(nodes)

@@ -168,7 +168,7 @@ def test_loop_whose_duration_is_over_delivers_its_last_events(hooked):
     assert [one["event"] for one in hooked.receiver.posts] == ["member_joined", "joined", "verdict_changed"]
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_events_survive_a_failing_receiver_and_a_killed_loop_and_two_loops_deliver_them_once(hooked):
     receiver = hooked.receiver
     with beams(4) as nodes:

@@ -52,7 +52,6 @@ def define_task_files(hooked: Project, connect: dict[str, Any]) -> None:
     hooked.write("app.cluster.yml", {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": topology}})
 
 
-@pytest.mark.extended
 def test_error_line_and_rescue_section_have_the_cause(hooked: Project) -> None:
     calls = [{"import_role": ROLE}, {"include_role": ROLE}, {"include_role": {**ROLE, "tasks_from": "status"}}]
     rescue = [show("[ansible_failed_result.msg, converge_result.msg]")]

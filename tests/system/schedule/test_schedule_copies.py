@@ -94,6 +94,7 @@ def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_me
     covered_by=(
         "test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_member",
         "test_trial_that_does_not_prove_the_job_fails_the_installation",
+        "test_list_that_omits_no_running_member_becomes_current_without_a_confirmation",
         "test_installation_learns_which_running_members_an_old_list_omits_only_if_members_answer",
         "test_no_wanted_member_is_removed_and_the_newest_commit_is_never_behind",
     )

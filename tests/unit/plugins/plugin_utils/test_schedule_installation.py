@@ -86,6 +86,10 @@ def test_trial_that_does_not_prove_the_job_fails_the_installation(outcome, optio
         judge(outcome, **options)
 
 
+def test_list_that_omits_no_running_member_becomes_current_without_a_confirmation() -> None:
+    assert judge({"superseded": {"chat": {"by": "CI", "is_older": False, "running": []}}})["make_current"] == ["chat"]
+
+
 @pytest.mark.parametrize(("user", "uses_ssh"), [(1000, False), (None, True)])
 def test_image_needs_the_pods_user_only_for_ssh(user: int | None, uses_ssh: bool) -> None:
     assert judge({"unknown_user": user}, uses_ssh=uses_ssh)["warnings"] == []
