@@ -22,7 +22,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from tests.harness.ansible import forked
-from tests.harness.paths import COLLECTIONS, ROOT
+from tests.harness.paths import ROOT
 from tests.harness.processes import run_command
 
 AS_MODULE = {"environment": {"FOR_A_PROCESS": "of its own"}}
@@ -94,11 +94,9 @@ class Ansible:
             "ANSIBLE_HOME": str(home / "ansible"),
             "ANSIBLE_LOCAL_TEMP": str(home / "local"),
             "ANSIBLE_REMOTE_TEMP": str(home / "remote"),
-            "ANSIBLE_COLLECTIONS_PATH": str(COLLECTIONS),
-            "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).parent / "callback_plugins"),
             "ANSIBLE_CALLBACKS_ENABLED": "results_to_file",
             "ANSIBLE_LOAD_CALLBACK_PLUGINS": "1",
-            "ANSIBLE_NOCOLOR": "1",
+            **forked.SETTINGS,
             **forked.FAST_START,
             **environment,
         }

@@ -1,29 +1,26 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs Ansible commands about three times faster by forking them from a preloaded server process.
+"""Runs Ansible commands several times faster by forking them from a server process that has loaded Ansible.
 
-The server imports the common modules and the collection's core, and parses the common files, once per test run. It
-imports nothing that reads Ansible's configuration, so each command sees its own environment, directory and arguments.
-``cmdline`` and ``environ`` in /proc are the server's.
+Each command sees its own environment, directory, arguments and configuration. One whose configuration does not fit the
+loaded code starts as a new process: see ``preloaded``. In /proc, a fork has the server's ``cmdline`` and ``environ``.
 """
 
 import atexit
 import functools
 import gc
-import importlib
 import json
 import os
-import pickle
 import runpy
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from types import ModuleType
-from typing import Any, NoReturn
+from typing import NoReturn
 
 FAST_START = {"PYTHONPATH": str(Path(__file__).with_name("startup"))} if "PYTEST_VERSION" in os.environ else {}
 """Variables that make a new Ansible process cheaper. Benchmarks run outside pytest, and so measure a plain Ansible."""
@@ -33,46 +30,12 @@ FAST_START_WORDS = " ".join(f'"{name}={value}"' for name, value in FAST_START.it
 _READ_AT_START = {"LANG": "C.UTF-8", **FAST_START}
 """Python reads the locale and the PYTHON* variables at startup, so a fork cannot change them."""
 
-_PRELOADED_MODULES = (
-    "ansible.config.manager",
-    "ansible.errors",
-    "ansible.module_utils.distro",
-    "ansible.module_utils.json_utils",
-    "ansible.utils.collection_loader",
-    "ansible.vars.hostvars",
-    "argparse",
-    "asyncio",
-    "cmd",
-    "concurrent.futures.thread",
-    "cryptography.hazmat.backends",
-    "cryptography.hazmat.primitives.asymmetric.ec",
-    "cryptography.hazmat.primitives.asymmetric.ed25519",
-    "cryptography.hazmat.primitives.asymmetric.rsa",
-    "cryptography.hazmat.primitives.serialization",
-    "ctypes.util",
-    "getpass",
-    "http.client",
-    "importlib.metadata",
-    "jinja2.nativetypes",
-    "jinja2.sandbox",
-    "multiprocessing.managers",
-    "multiprocessing.popen_fork",
-    "multiprocessing.queues",
-    "multiprocessing.synchronize",
-    "packaging.specifiers",
-    "pty",
-    "tarfile",
-    "tomllib",
-    "unittest.mock",
-    "urllib.request",
-    "uuid",
-    "xml.dom.minidom",
-    "xml.etree.ElementTree",
-    "zipfile",
-)
-
-_COLLECTIONS = str(Path(__file__).parents[3] / ".build" / "collections")
-_CORE = "ansible_collections.selfheal.cluster.plugins.module_utils."
+SETTINGS = {
+    "ANSIBLE_COLLECTIONS_PATH": str(Path(__file__).parents[3] / ".build" / "collections"),
+    "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).with_name("callback_plugins")),
+    "ANSIBLE_NOCOLOR": "1",
+}
+"""The tests' usual values of the settings that Ansible reads while it is imported."""
 
 
 def can_fork(environment: Mapping[str, str]) -> bool:
@@ -108,9 +71,12 @@ def run(command: Sequence[str], env: Mapping[str, str], cwd: Path, stdout: Path,
 @functools.cache
 def _server(_network: str) -> subprocess.Popen[str]:
     """Start the fork server of this network namespace. It exits when its standard input closes."""
+    home = tempfile.TemporaryDirectory(prefix="forked-")
+    atexit.register(home.cleanup)
     server = subprocess.Popen(
         [sys.executable, __file__],
-        env={"PATH": os.environ["PATH"], **_READ_AT_START},
+        env={"PATH": os.environ["PATH"], "HOME": home.name, **SETTINGS, **_READ_AT_START},
+        cwd=home.name,
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
@@ -120,59 +86,19 @@ def _server(_network: str) -> subprocess.Popen[str]:
 
 
 def _serve() -> None:
+    from preloaded import PreloadedAnsible  # noqa: PLC0415  # this reads Ansible's configuration
+
     # Python puts a script's own directory first on the import path.
     sys.path.pop(0)
-    for name in _PRELOADED_MODULES:
-        importlib.import_module(name)
-    _parse_ahead()
-    core = _import_core()
-    if "ansible.constants" in sys.modules:
-        raise RuntimeError("the configuration was read before the fork")
+    ansible = PreloadedAnsible()
     gc.freeze()
     for line in sys.stdin:
         command, environment, directory, stdout, stderr, timeout = json.loads(line)
         child = os.fork()
         if not child:
-            if environment.get("ANSIBLE_COLLECTIONS_PATH", "").split(os.pathsep)[0] == _COLLECTIONS:
-                sys.modules.update(core)
-            _run_in_child(command, environment, directory, stdout, stderr)
+            _enter(environment, directory, stdout, stderr)
+            _run_in_child(command, is_preloaded=not command[0].endswith("-galaxy") and ansible.configure())
         print(json.dumps(_wait(child, timeout)), flush=True)
-
-
-def _import_core() -> dict[str, ModuleType]:
-    """Import the checkout's ``module_utils``, and hide them again, because a command may use another installation."""
-    sys.path.append(_COLLECTIONS)
-    for name in ("_drivers.registry", "_reconcile.reconciler"):
-        importlib.import_module(_CORE + name)
-    sys.path.pop()
-    for path in [path for path in sys.path_importer_cache if path.startswith(_COLLECTIONS)]:
-        del sys.path_importer_cache[path]
-    modules = {name: sys.modules.pop(name) for name in list(sys.modules) if name.startswith("ansible_collections")}
-    return {name: module for name, module in modules.items() if name.startswith(_CORE)}
-
-
-def _parse_ahead() -> None:
-    """Parse Ansible's two large built-in YAML files once, and give each command a copy of the result."""
-    manager = importlib.import_module("ansible.config.manager")
-    finder = importlib.import_module("ansible.utils.collection_loader._collection_finder")
-    options = Path(str(manager.__file__)).with_name("base.yml")
-    with options.open("rb") as file:
-        known_options = pickle.dumps(manager.yaml_load(file))
-    routing = ("ansible.builtin", "runtime.yml")
-    known_routing = pickle.dumps(
-        finder._meta_yml_to_dict(options.with_name("ansible_builtin_runtime.yml").read_bytes(), routing)
-    )
-    parse_options, parse_routing = manager.yaml_load, finder._meta_yml_to_dict
-
-    def yaml_load(file: Any) -> Any:
-        known = getattr(file, "name", None) == os.fsencode(options)
-        return pickle.loads(known_options) if known else parse_options(file)
-
-    def meta_yml_to_dict(text: Any, content: Any) -> Any:
-        return pickle.loads(known_routing) if content == routing else parse_routing(text, content)
-
-    vars(manager)["yaml_load"] = yaml_load
-    vars(finder)["_meta_yml_to_dict"] = meta_yml_to_dict
 
 
 def _wait(child: int, timeout: float) -> int | None:
@@ -191,9 +117,7 @@ def _wait(child: int, timeout: float) -> int | None:
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGCHLD})
 
 
-def _run_in_child(
-    command: list[str], environment: dict[str, str], directory: str, stdout: str, stderr: str
-) -> NoReturn:
+def _enter(environment: dict[str, str], directory: str, stdout: str, stderr: str) -> None:
     for number, path in enumerate((os.devnull, stdout, stderr)):
         file = os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND, 0o600)
         os.dup2(file, number)
@@ -201,6 +125,13 @@ def _run_in_child(
     os.environ.clear()
     os.environ.update(environment)
     os.chdir(directory)
+
+
+def _run_in_child(command: list[str], is_preloaded: bool) -> NoReturn:
+    if not is_preloaded:
+        atexit._run_exitfuncs()  # reading the configuration has made a temporary directory
+        os.execv(sys.executable, [sys.executable, *command])
+    sys.modules["ansible.cli"].display.__init__()  # a fork turns off its lock of the output
     sys.argv = command
     sys.path.insert(0, str(Path(command[0]).parent))
     runpy.run_path(command[0], run_name="__main__")

@@ -7,6 +7,8 @@ import sys
 import uuid
 import zipfile
 
+import pytest
+
 from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.ansible.forked import FAST_START
 from tests.harness.processes import run_command
@@ -17,10 +19,20 @@ def test_forked_ansible_command_has_the_same_settings_as_a_new_process(ansible: 
     forked = _settings(ansible)
     ansible.forks = False
     assert forked == _settings(ansible)
-    assert [line.rpartition(" ")[2] for line in forked if line.startswith(("DEFAULT_FORKS", "DEFAULT_TIMEOUT"))] == [
+    assert [line.rpartition(" ")[2] for line in forked if line.startswith(("DEFAULT_FORKS", "DISPLAY_ARGS"))] == [
         "7",
-        "8",
+        "True",
     ]
+
+
+@pytest.mark.parametrize(
+    ("setting", "is_preloaded"),
+    [("forks = 7", True), ("log_path = log", False), ("action_plugins = .", False), ("action_plugins = none", True)],
+)
+def test_command_starts_anew_if_it_changes_a_setting_that_ansible_reads_at_import(ansible, setting, is_preloaded):
+    (ansible.home / "ansible.cfg").write_text(f"[defaults]\n{setting}\n")
+    command = ansible.module("debug", msg="{{ lookup('pipe', 'tr -c a-z. - </proc/$PPID/cmdline') }}")["msg"]
+    assert ("forked.py" in command) is is_preloaded
 
 
 def test_forked_ansible_command_fails_like_a_new_process(ansible: Ansible) -> None:
@@ -34,7 +46,9 @@ def _settings(ansible: Ansible) -> list[str]:
     """Return Ansible's settings, except for the temporary directory, whose name differs in each run."""
     # ansible-config loads all of Ansible's callbacks, and some are deprecated.
     lines = (
-        ansible.run("ansible-config", "dump", ANSIBLE_TIMEOUT="8", ANSIBLE_DEPRECATION_WARNINGS="false")
+        ansible.run(
+            "ansible-config", "dump", ANSIBLE_DISPLAY_ARGS_TO_STDOUT="true", ANSIBLE_DEPRECATION_WARNINGS="false"
+        )
         .ok()
         .stdout.splitlines()
     )
