@@ -129,8 +129,9 @@ class Member:
         return json.loads(self._request(f"/v3/{what}", timeout, json.dumps(content).encode()))
 
     def is_healthy(self) -> bool:
+        """Ask again after a reply of false: etcd gives its check one second, which a busy machine can exceed."""
         try:
-            return bool(json.loads(self._request("/health", 5))["health"] == "true")
+            return any(json.loads(self._request("/health", 5))["health"] == "true" for _attempt in range(3))
         except OSError, ValueError, KeyError, http.client.HTTPException:
             return False
 

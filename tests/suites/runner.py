@@ -62,6 +62,10 @@ class _Run:
                 stderr=subprocess.STDOUT,
                 start_new_session=True,
             )
+        # Linux shares the cores among sessions, and each Erlang node has its own. A niceness of -5 triples the share,
+        # so that another suite's nodes do not starve this one. Only root may set it.
+        with suppress(OSError):
+            Path(f"/proc/{self._process.pid}/autogroup").write_text({1: "0", 2: "-3"}.get(workers, "-5"))
         self.log = log.open("rb")
 
     def signal(self, number: int) -> bool:
