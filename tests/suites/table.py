@@ -167,7 +167,6 @@ _TABLE = (
     Suite("replay-erlang", CI, command=f"{_SOAK} erlang --replay 'list s5 unreachable=s3,s4; recover'"),
     Suite("sanity", CI, prefix="QUICK_SANITY=1", command=f"{_NOX} sanity"),
     Suite("gates-tarball", CI, ("tarball",)),
-    Suite("molecule", CI, command=f"{_NOX} molecule -- test"),
     Suite("couchdb", CI, ("couchdb",), servers={"CouchDB": "3.3"}),
     *(Suite(f"gates-{name}", CI, command=f"{_NOX} {name}") for name in ("workflows", "extra-checks", "changelog")),
     # --- Only make test-all: other versions, slow tests of lesser risks, and random inputs ---
@@ -176,7 +175,7 @@ _TABLE = (
     Suite("extended", NIGHTLY, ("system", "unit"), kinds=("extended",), leaves=(_all_kubernetes,), workers=3),
     _all_kubernetes,
     Suite("systemd", NIGHTLY, ("system",), kinds=("booted",), packages=_BOOTING),
-    Suite("molecule-all", NIGHTLY, command=f"{_NOX} molecule"),
+    Suite("molecule", NIGHTLY, command=f"{_NOX} molecule"),
     *(Suite(f"gates-{name}", NIGHTLY, command=f"{_NOX} {name}") for name in ("sanity", "units")),
     *(
         Suite(f"gates-{name}", NIGHTLY, workers=3, command=f"{_NOX} {name}")
