@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Saves much of the CPU time of an Ansible process in the tests. Python runs it at startup, from ``PYTHONPATH``.
 
-Ansible compiles collections and modules again in every process, and searches again for the files that a module
-imports, which takes seconds for one of ours. Both results are kept on disk, under a hash of their sources.
+Every process of Ansible compiles collections and modules, parses their routing, and searches for the files that a
+module imports, which takes seconds for one of ours. These results are kept on disk, under a hash of their sources.
 """
 
 import atexit
@@ -43,7 +43,7 @@ def _renamed(code, filename):
     return code.replace(co_filename=filename, co_consts=constants)
 
 
-def _remembering(pack):
+def _remembering_files(pack):
     """Wrap Ansible's ``recursive_finder``, which adds the files that a module imports to its zip file."""
     import pickle
     from pathlib import Path
@@ -70,19 +70,41 @@ def _remembering(pack):
     return pack_or_load
 
 
-class _PackerFinder:
-    """Wraps the packer once Ansible imports it. An earlier import would read Ansible's configuration."""
+def _remembering_routes(parse):
+    """Wrap the parser of a collection's ``runtime.yml``. Ansible's own has thousands of lines."""
+
+    def parse_or_load(text, content_id):
+        path = f"{_CACHE}/{hashlib.sha256(repr((sys.version, text)).encode()).hexdigest()}"
+        try:
+            with open(path, "rb") as file:
+                return marshal.loads(file.read())
+        except OSError:
+            routes = parse(text, content_id)
+            _store(path, marshal.dumps(routes))
+            return routes
+
+    return parse_or_load
+
+
+_WRAPPED = {
+    "ansible.executor.module_common": ("recursive_finder", _remembering_files),
+    "ansible.utils.collection_loader._collection_meta": ("_meta_yml_to_dict", _remembering_routes),
+}
+
+
+class _WrappingFinder:
+    """Wraps a function once Ansible imports its module. An earlier import would read Ansible's configuration."""
 
     @staticmethod
     def find_spec(name, path, target=None):
-        if name != "ansible.executor.module_common":
+        if name not in _WRAPPED:
             return None
-        spec = PathFinder.find_spec(name, path)
+        spec, (function, wrap) = PathFinder.find_spec(name, path), _WRAPPED[name]
         execute = spec.loader.exec_module
 
         def exec_module(module):
             execute(module)
-            module.recursive_finder = _remembering(module.recursive_finder)
+            setattr(module, function, wrap(getattr(module, function)))
 
         spec.loader.exec_module = exec_module
         return spec
@@ -101,6 +123,6 @@ def _store(path, data):
 
 
 builtins.compile = _compile_or_load
-sys.meta_path.insert(0, _PackerFinder)
+sys.meta_path.insert(0, _WrappingFinder)
 gc.set_threshold(200_000)
 atexit.register(gc.freeze)  # a process that exits need not search its objects for cycles
