@@ -129,7 +129,7 @@ _TABLE = (
     # --- make test: the main path of every driver and strategy ---
     Suite("lint", TEST, command=f"{_NOX} lint"),
     _main,
-    # --- CI: the tests in which a member, data or an exit code is at stake, and the pages for a new user ---
+    # --- CI: the tests in which a member, data or an exit code is at stake, and the quick start ---
     # The slowest suites come first. The short ones with few workers come last, and keep all cores busy until the end.
     _long,
     _rabbitmq,
@@ -165,7 +165,6 @@ _TABLE = (
         "--replay 'recover unbalance=oversized; recover unbalance=skewed; recover'",
     ),
     Suite("replay-erlang", CI, command=f"{_SOAK} erlang --replay 'list s5 unreachable=s3,s4; recover'"),
-    Suite("sanity", CI, prefix="QUICK_SANITY=1", command=f"{_NOX} sanity"),
     Suite("gates-tarball", CI, ("tarball",)),
     Suite("couchdb", CI, ("couchdb",), servers={"CouchDB": "3.3"}),
     *(Suite(f"gates-{name}", CI, command=f"{_NOX} {name}") for name in ("workflows", "extra-checks", "changelog")),
@@ -175,6 +174,7 @@ _TABLE = (
     Suite("extended", NIGHTLY, ("system", "unit"), kinds=("extended",), leaves=(_all_kubernetes,), workers=3),
     _all_kubernetes,
     Suite("systemd", NIGHTLY, ("system",), kinds=("booted",), packages=_BOOTING),
+    Suite("sanity", NIGHTLY, prefix="QUICK_SANITY=1", command=f"{_NOX} sanity"),
     Suite("molecule", NIGHTLY, command=f"{_NOX} molecule"),
     *(Suite(f"gates-{name}", NIGHTLY, command=f"{_NOX} {name}") for name in ("sanity", "units")),
     *(

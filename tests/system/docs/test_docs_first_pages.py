@@ -152,7 +152,7 @@ def _follow_stages(reader: Reader, controller: Machine, hosts: Sequence[SshMachi
     assert _peers(hosts[2]) == f'[:"chat@{hosts[3].address}"]'
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.runs(
     "start_application.rst", "ini", "app.cluster.yml", "yml selfheal.cluster.converge", "TOPOLOGY", "inventories/"
 )
@@ -225,7 +225,7 @@ def _rabbitmq_page(controller: Booted | Machine, net: Routed, home: Path) -> Gen
         yield reader, hosts
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.runs("start_rabbitmq.rst", "ini", "queue.cluster.yml", "selfheal.cluster.status", "0  -")
 def test_rabbitmq_page_shows_the_cluster(without_systemd: tuple[Machine, Routed], tmp_path: Path) -> None:
     with _rabbitmq_page(*without_systemd, tmp_path) as (_reader, hosts), amqp.client(hosts[2].address) as client:

@@ -55,12 +55,12 @@ def test_every_example_directory_has_a_test() -> None:
 
 
 @pytest.mark.parametrize("page", ["quickstart", "start_application", "start_rabbitmq"])
-def test_ci_follows_a_page_for_new_users_up_to_systemd(page: str) -> None:
-    in_ci = _declared(only_in_ci=True)
+def test_a_test_follows_each_page_for_new_users_and_ci_the_quick_start(page: str) -> None:
+    declared = _declared(only_in_ci=page == "quickstart")
     for block in guide(page):
         if "schedule_backend: systemd" in block:
             break
-        assert block in in_ci, str(block)
+        assert block in declared, str(block)
 
 
 def test_false_declaration_fails_its_test(tmp_path: Path) -> None:
