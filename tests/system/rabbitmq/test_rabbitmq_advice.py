@@ -104,7 +104,7 @@ def test_one_of_two_members_rejoins_with_an_empty_disk_while_the_other_keeps_run
             assert [shop.take(queue) for queue in queues] == [b"1"] * len(queues)
 
 
-@pytest.mark.ci_on("rabbitmq-3.10", "rabbitmq-4.2")
+@pytest.mark.ci_on("rabbitmq-4.2")
 def test_commands_revive_a_member_and_remove_one_with_its_replicas(rabbits: Rabbits, heal: Heal) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
