@@ -63,9 +63,9 @@ class _Run:
                 start_new_session=True,
             )
         # Linux shares the cores among sessions, and each Erlang node has its own. A niceness of -5 triples the share,
-        # so that another suite's nodes do not starve this one. Only root may set it.
+        # so that another suite's nodes do not starve this one. Only root may set it. A larger suite runs alone.
         with suppress(OSError):
-            Path(f"/proc/{self._process.pid}/autogroup").write_text({1: "0", 2: "-3"}.get(workers, "-5"))
+            Path(f"/proc/{self._process.pid}/autogroup").write_text({2: "-3", 3: "-5"}.get(workers, "0"))
         self.log = log.open("rb")
 
     def signal(self, number: int) -> bool:

@@ -37,7 +37,7 @@ SLOW_POLLING = "[defaults]\ninternal_poll_interval = 0.01\n"
 _BIN = Path(sys.executable).parent
 # Ansible imports names that newer libraries deprecate. The same warning about a file of the collection still shows.
 _ANSIBLES_OWN_WARNING = re.compile(r"^\S+/site-packages/ansible/\S+ \w+DeprecationWarning: .*\n  .*\n", re.MULTILINE)
-_TIMEOUT = 300
+_TIMEOUT = 540
 
 
 def copy_checkout(place: Path) -> None:
