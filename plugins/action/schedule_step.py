@@ -34,7 +34,6 @@ from ..plugin_utils._schedule.installed import (
     read_host_record,
 )
 from ..plugin_utils._schedule.mentions import values_in_data
-from ..plugin_utils._schedule.outdated_lists import describe_outdated_list, may_become_current
 from ..plugin_utils._schedule.own_installation import Installation, find_own_installation
 from ..plugin_utils._schedule.own_playbook import check_own_playbook
 from ..plugin_utils._schedule.pauses import ScheduledTopologies
@@ -100,9 +99,8 @@ class ActionModule(ActionBase):
             if outcome:
                 refuse_replacement(self._read_installed(), topologies.full_record)
                 topologies.refuse_unseen_pauses(outcome.unpaused)
-            result = _judge_trial_and_lists({**self._resolve("__schedule_trial_options"), **data})
-            self._warn(result.pop("warnings"))
-            return {**result, "tried": tried, "record": topologies.record._asdict()}
+            self._warn(_judge_trial({**self._resolve("__schedule_trial_options"), **data}))
+            return {"tried": tried, "record": topologies.record._asdict()}
         return self._run_awx_step(step, data)
 
     def _check(self) -> None:
@@ -255,26 +253,6 @@ def _vault_password_files() -> list[str]:
         C.config.get_config_value("DEFAULT_VAULT_PASSWORD_FILE"),
     ]
     return [os.path.expanduser(str(one).split("@", 1)[-1]) for one in given if one]
-
-
-def _judge_trial_and_lists(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the trial's warnings, or the topologies whose list a second trial must make current.
-
-    :raises PluginError: the trial did not prove that the schedule works, or a list stays outdated.
-    """
-    outcome = parse_trial_output(options["output"])
-    outdated = outcome.superseded if outcome else {}
-    chosen = [name for name, newer in outdated.items() if options["is_confirmed"] or may_become_current(newer)]
-    if chosen and outcome and not options["made_current"] and not _describe_mistakes(outcome, options):
-        return {"make_current": chosen, "warnings": []}
-    warnings = _judge_trial(options)
-    if outdated:
-        raise PluginError(
-            ". ".join([*(describe_outdated_list(*one) for one in outdated.items()), options["consequence"]])
-        )
-    if options["is_confirmed"] and not options["made_current"]:
-        warnings.append("schedule_make_current has no effect, because the trial found no outdated node list")
-    return {"changed": bool(options["made_current"]), "make_current": [], "warnings": warnings}
 
 
 def _describe_mistakes(outcome: TrialOutcome, options: Mapping[str, Any]) -> str:

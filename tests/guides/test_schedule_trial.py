@@ -9,13 +9,11 @@ import pytest
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
-from tests.harness.git import Origin
 from tests.harness.kubernetes.double import RealCluster
 from tests.harness.kubernetes.node import node
 from tests.harness.kubernetes.own_cluster import own_cluster
 from tests.harness.schedule.kubernetes import NAME, Schedule
 from tests.harness.schedule.project import HOOK_OUTPUT, OPTIONS, PASSWORD, project_files, write_project
-from tests.harness.schedule.role import topology_of_nodes
 from tests.harness.waiting import wait_until
 
 
@@ -68,33 +66,3 @@ def test_trial_finds_a_missing_vault_password_and_a_job_runs_the_project(tmp_pat
         assert "was turned off in Kubernetes, and stays off" in text
         assert api.request("GET", f"{batch}/cronjobs/{NAME}")["spec"]["suspend"] is True
         assert text.count("a Job cannot end while 'proxy' runs") == 1
-
-
-@pytest.mark.isolated
-@pytest.mark.timeout(900)
-def test_older_commit_removes_a_member_only_with_schedule_make_current(tmp_path_factory: pytest.TempPathFactory):
-    ansible, pods = Ansible(tmp_path_factory.mktemp("home")), tmp_path_factory.mktemp("node")
-    origin, batch = Origin(ansible.home), "/apis/batch/v1/namespaces/default"
-    with own_cluster() as kubeconfig, node(api := RealCluster(str(kubeconfig)), pods), beams(3) as nodes:
-        where = {"kubernetes_kubeconfig": str(kubeconfig), "kubernetes_namespace": "default"}
-        schedule = Schedule(ansible, **where, interval="1d", secrets={"CHAT_COOKIE": COOKIE})
-        laptop, commits = origin.clone(), []
-        for listed in (nodes[:2], nodes):
-            topologies = {"chat": {**topology_of_nodes(listed), "policy": {"scope": ["*"]}}}
-            text = json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": topologies})
-            commits.append(laptop.commit({"app.cluster.yml": text}).push().head)
-
-        def install_and_run(job: str, commit: str, **options: object) -> str:
-            file = origin.clone(1, commit).path / "app.cluster.yml"
-            run = schedule.run(inventories=[str(file)], **options)
-            assert bool(run.code) == (job == "retried"), run.output
-            spec = api.request("GET", f"{batch}/cronjobs/{NAME}")["spec"]["jobTemplate"]["spec"]
-            api.request("POST", f"{batch}/jobs", {"metadata": {"name": job}, "spec": spec})
-            wait_until(lambda: api.request("GET", f"{batch}/jobs/{job}")["status"].get("conditions"), 300, "the job")
-            return run.text
-
-        install_and_run("newest", commits[1])
-        assert f"It omits running members: {nodes[2].name}." in install_and_run("retried", commits[0], trial=True)
-        assert is_whole(nodes)
-        install_and_run("confirmed", commits[0], trial=True, make_current=True)
-        assert is_whole(nodes[:2])

@@ -55,7 +55,7 @@ _SCHEDULE_OPTIONS = (
     *("ansible_playbook", "backend", "collections_path", "cron_log", "cron_mailto", "cron_user", "deadline", "hosts"),
     *("interval", "inventories", "loop", "loop_duration", "memory_claim", "memory_path", "name", "playbook"),
     *("secrets", "state", "systemd_settings", "systemd_start", "systemd_user", "watch"),
-    *("fail_on_state", "files", "make_current", "test_event", "trial"),
+    *("fail_on_state", "files", "test_event", "trial"),
     *(f"awx_{word}" for word in _AWX_OPTIONS),
     *(f"kubernetes_{word}" for word in _KUBERNETES_OPTIONS),
 )

@@ -16,7 +16,6 @@ from typing import Any, NamedTuple
 
 from ...module_utils._model.findings import SCHEDULE_CODES, Code
 from ...module_utils._model.reasons import Reason, Verdict
-from ...module_utils._model.results import SupersededResult
 from ...module_utils._state.storage.jobs import detect_run_context
 from ...module_utils._state.storage.known_schedules import TRIAL_KEY
 from ...module_utils._state.storage.schedules import HOMES
@@ -37,7 +36,6 @@ class TrialOutcome(NamedTuple):
     """``mistakes`` and ``warnings`` hold a message for each topology that has one.
 
     ``unknown_user``: the ID of the run's user, if the passwd database lacks it.
-    ``superseded``: for each topology whose node list is outdated, the result key ``memory.superseded``.
     ``unpaused``: the topologies for which the schedule knows of no pause.
     ``stateless``: in AWX, the topologies whose state ends with the job.
     ``clusters``: what the trial has found out for the schedule's record.
@@ -48,7 +46,6 @@ class TrialOutcome(NamedTuple):
     mistakes: dict[str, str]
     warnings: dict[str, str]
     unknown_user: int | None
-    superseded: dict[str, SupersededResult]
     unpaused: list[str]
     stateless: list[str]
     clusters: Mapping[str, Mapping[str, Any]]
@@ -103,7 +100,6 @@ def find_outcome(results: Sequence[TopologyResult], table: Sequence[str], report
         | {one.topology: one.failure for one in results if one.failure and not one.verdict},
         {one.topology: topology_status(one).label for one in results if one.verdict in _UNREAD},
         _find_unknown_user(),
-        {one.topology: newer for one in results if (newer := one.memory["superseded"])},
         [one.topology for one in results if not one.memory["paused"]],
         [one.topology for one in results if not one.memory["lasts"]],
         {one.topology: found for one in results if isinstance(found := one.memory.get(TRIAL_KEY), dict)},

@@ -18,7 +18,6 @@ from typing import Any
 
 from ...module_utils._config.sources import EXTRA_SOURCES, written_sources
 from ...module_utils._config.values import split_list_items
-from ...module_utils._io.git import read_revision
 from ...module_utils._io.yaml_text import VaultEncrypted
 from ...module_utils._strategies.inventory.settings import IGNORED_BY_DEFAULT
 from .._inventory.cluster_file import VARS_FROM
@@ -76,8 +75,6 @@ class _Finder:
         """The encrypted variable files that are left out, because the schedule has no Vault password."""
         self._warnings: list[str] = []
         self._expected: set[str] = set()
-        self._inventories: list[str] = []
-        self._has_written_list = False
         self._config = ""
         self._reads_inventory = self._has_plain_inventory = False
 
@@ -87,7 +84,6 @@ class _Finder:
     def add_inventory(self, path: str, is_source: bool = False) -> None:
         """Add an inventory file or directory, with its variables."""
         is_directory = os.path.isdir(path)
-        self._inventories.append(path)
         files = list(walk(path, self._is_ignored_source)) if is_directory else [path]
         if not files:
             raise PluginError(f"{path}: has no inventory file")
@@ -152,7 +148,6 @@ class _Finder:
         sections = [
             (f"{at}config", one.get("strategy"), one.get("config")) for at, one in written_sources(options).items()
         ]
-        self._has_written_list |= all(kind in ("static", "inventory") for _key, kind, _config in sections)
         for key, kind, config in (*sections, ("driver_config", options.get("driver"), options.get("driver_config"))):
             if kind in ("inventory", "command", "external"):
                 self._add_sources(directory, key, kind == "inventory", config)
@@ -254,7 +249,6 @@ class _Finder:
         directory = self._controller.directory
         is_copied = _is_inside(directory, top) and any(_is_inside(path, directory) for path in files)
         config = AnsibleConfig(self._scan.read_text(self._config) if self._config else "")
-        revision = read_revision([*self.cluster_files, *self._inventories]) if self._has_written_list else None
         return Project(
             files=dict(zip(relative(sorted(files)), sorted(files), strict=True)),
             inventories=relative(inventories),
@@ -269,7 +263,6 @@ class _Finder:
             expected=sorted(self._expected),
             warnings=list(dict.fromkeys([*self._warnings, *self._scan.describe_untested_ssh_files()])),
             origin=hashlib.sha256(os.fsencode(f"{socket.gethostname()} {top}")).hexdigest()[:12],
-            revision=revision.to_text() if revision else "",
             task_options=sorted(self._scan.task_options),
             uses_ssh=self._scan.uses_ssh,
             lacks_ssh_key=self._scan.lacks_ssh_key,

@@ -29,7 +29,6 @@ class Project(NamedTuple):
     ``encrypted``: the files that are wholly encrypted with Ansible Vault.
     ``expected``: the absolute paths that must already exist where the schedule runs.
     ``origin``: a digest of this machine's name and of the checkout's path.
-    ``revision``: the git revision of the files that hold node lists, or empty.
     ``uses_ssh``: whether a hook runs tasks on other hosts over SSH.
     ``lacks_ssh_key``: whether it does so, and the project names no key for them.
     """
@@ -47,7 +46,6 @@ class Project(NamedTuple):
     expected: list[str]
     warnings: list[str]
     origin: str
-    revision: str = ""
     task_options: Sequence[str] = ()
     uses_ssh: bool = False
     lacks_ssh_key: bool = False

@@ -8,7 +8,6 @@ schedule_inventories: []
 schedule_files: []
 schedule_trial: true
 schedule_test_event: true
-schedule_make_current: false
 schedule_fail_on_state: true
 schedule_playbook: selfheal.cluster.converge
 schedule_interval: 60

@@ -71,9 +71,9 @@ argument_specs:
       schedule_trial:
         description:
           - Whether to run the playbook C(status) once as the schedule will run, and to show its table. The trial stores no
-            state, except when it makes an outdated node list current (see O(schedule_make_current)).
-          - The play fails if the trial finds a mistake in the project or an outdated node list, cannot read a source or a
-            cluster, or cannot start. Except in AWX, an earlier schedule then stays as it is.
+            state.
+          - The play fails if the trial finds a mistake in the project, cannot read a source or a cluster, or cannot start.
+            Except in AWX, an earlier schedule then stays as it is.
           - Set V(false) to install a schedule before its cluster exists, or on a host on which cron does not run yet.
           - There is no trial in check mode, with O(schedule_kubernetes_output) or with O(schedule_systemd_start=false).
         type: bool
@@ -84,14 +84,6 @@ argument_specs:
             variables, secrets and network. A hook that fails counts as a mistake in the project.
         type: bool
         default: true
-      schedule_make_current:
-        description:
-          - Whether the installed node lists become the newest, although another copy of the project has used a newer one.
-            The schedule then removes the members that they omit. Give it for one installation, when the role's error names it.
-          - It is not needed if git shows that a list is newer, or if the list omits no running member.
-          - It needs the trial (O(schedule_trial)), and does not apply to the backend C(awx).
-        type: bool
-        default: false
       schedule_playbook:
         description: The playbook to run. The default converges all topologies in one process.
         type: str
@@ -505,10 +497,9 @@ argument_specs:
           - V(remove) is a workflow that removes members after a person's approval. It needs C(preview_removals.yml), and
             includes V(status).
           - V(clear_holds) is a job template that runs O(schedule_awx_playbook) with C(converge_clear_holds=true).
-          - V(make_current) is a job template that runs O(schedule_awx_playbook) with C(converge_make_current=true).
         type: list
         elements: str
-        choices: [status, pause, rolling, remove, clear_holds, make_current]
+        choices: [status, pause, rolling, remove, clear_holds]
         default: []
       schedule_awx_approvers:
         description:

@@ -33,10 +33,6 @@
         then: "schedule_watch: {{ schedule_watch }} is not auto, true or false"
       - if: __schedule_is_present and __schedule_watch == 'true' and not __schedule_loops
         then: "schedule_watch: only a loop can watch. Set schedule_loop as well."
-      - if: __schedule_is_present and schedule_make_current | bool and not __schedule_can_try
-        then: >-
-          schedule_make_current: needs a trial with systemd, cron or the Kubernetes API. Instead, run
-          selfheal.cluster.converge with -e converge_make_current=true, and with the schedule's state.
       - if: __schedule_is_present and __schedule_bad_names | length > 0
         then: "schedule_secrets: {{ __schedule_bad_names | first }}: is not a valid environment variable name"
       - if: __schedule_is_present and __schedule_bad_secrets | length > 0

@@ -40,23 +40,16 @@ __schedule_is_trial: false
 __schedule_trial_options:
   topologies: "{{ __schedule_project.topologies }}"
   own_playbook: "{{ '' if schedule_playbook is match('selfheal[.]cluster[.]') else schedule_playbook }}"
-  is_confirmed: "{{ schedule_make_current | bool }}"
-  made_current: "{{ __schedule_to_make_current | default([]) }}"
 __schedule_can_try: >-
   {{ schedule_trial | bool and (schedule_backend == 'cron' or (schedule_backend == 'systemd' and schedule_systemd_start | bool)
                                 or (schedule_backend == 'kubernetes' and schedule_kubernetes_output is not defined)) }}
 # The environment variables that runs and trials get with systemd, cron and Kubernetes
 __schedule_run_environment: >-
   {{ {'SELFHEAL_CLUSTER_INTERVAL': __schedule_interval | round(0, 'ceil') | int | string}
-     | combine({'SELFHEAL_CLUSTER_TRIAL': 'make_current:' ~ __schedule_to_make_current | default([]) | join(',')} if __schedule_is_trial else {})
-     | combine({'SELFHEAL_CLUSTER_HAS_TRIAL': 'true'} if __schedule_can_try else {})
-     | combine({'SELFHEAL_CLUSTER_REVISION': __schedule_project.revision} if __schedule_has_revision else {}) }}
-# Manifests that are kept in git would change with each commit that contains them.
-__schedule_has_revision: >-
-  {{ __schedule_project.revision | length > 0 and not (schedule_backend == 'kubernetes' and schedule_kubernetes_output is defined) }}
+     | combine({'SELFHEAL_CLUSTER_TRIAL': 'true'} if __schedule_is_trial else {}) }}
 __schedule_trial_variables:
   __schedule_trial:
-    test_event: "{{ schedule_test_event | bool and __schedule_to_make_current is not defined }}"
+    test_event: "{{ schedule_test_event | bool }}"
     # A few are enough to tell whether the Vault password works
     encrypted: "{{ [] if schedule_backend == 'awx' else [__schedule_run_root] | product(__schedule_project.encrypted[:10]) | map('join', '/') }}"
 # Setting topology_fail_on instead would replace each topology's own fail_on.

@@ -172,12 +172,11 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
         policy = policy.replace("{", "{prune_live: true, ")  # these jobs keep no state
         file = repository / "chat.cluster.yml"
         _replace(file, "    driver_config:", f"    {policy}\n    fail_on: [not_whole]\n    driver_config:")
-        _schedule(tmp_path, controller, {"schedule_awx_operations": ["remove", "clear_holds", "make_current"]})
+        _schedule(tmp_path, controller, {"schedule_awx_operations": ["remove", "clear_holds"]})
         clearing = controller.one("job_templates", name="selfheal clear holds")
         variables = json.loads(clearing["extra_vars"])
         assert (clearing["playbook"], variables["converge_clear_holds"]) == ("converge.yml", True)
         assert variables["__schedule_awx_templates"]["clear_holds"] == clearing["name"]
-        assert "make_current" in variables["__schedule_awx_templates"]
         _replace(file, f", {chat[3].name}", "")
 
         def approve(preview: Job) -> bool:
@@ -278,33 +277,6 @@ def test_operations_follow_the_options_and_are_removed_with_the_schedule(tmp_pat
     run_role()
     run_role(schedule_state="absent")
     assert not controller.all("job_templates") + controller.all("workflow_job_templates")
-
-
-@pytest.mark.long
-def test_make_current_lets_the_jobs_use_a_node_list_that_a_checkout_has_superseded(
-    tmp_path: Path, controller: Awx
-) -> None:
-    with beams(3, basename="chat") as chat:
-        repository = controller.repositories[_URL] = _repository(tmp_path, chat[:2])
-        file, state = repository / "chat.cluster.yml", tmp_path / "state"
-        policy = f'    policy: {{prune: true, scope: ["chat@*"]}}\n    memory: {state}\n    driver_config:'
-        _replace(file, "    driver_config:", policy)
-        ansible = _schedule(tmp_path, controller, {"schedule_awx_operations": ["make_current"]})
-        jobs = Jobs(controller, tmp_path)
-        jobs.launch("selfheal")
-        checkout = tmp_path / "chat.cluster.yml"
-        checkout.write_text(file.read_text().replace(_names(chat[:2]), _names(chat)))
-        ansible.playbook("selfheal.cluster.converge", "-i", str(checkout), CHAT_COOKIE_FILE=f"{tmp_path}/cookie").ok()
-
-        (behind,) = jobs.launch("selfheal")
-        assert behind.artifacts["selfheal_cluster"]["chat"]["refused"] == {chat[2].name: "superseded"}, behind.output
-        assert 'launch the template "selfheal make current" with the limit chat' in " ".join(behind.output.split())
-        assert is_whole(chat)
-        controller.run_job, jobs.launch_type = jobs.run_launched, "manual"
-        refused = ansible.playbook(str(repository / "schedule.yml"), "-e", "schedule_awx_operations=make_current")
-        assert 'launch the template "selfheal make current", and run the role again' in refused.text, refused.output
-        (current,) = jobs.launch("selfheal make current", limit="chat")
-        assert current.artifacts["selfheal_cluster"]["chat"]["pruned"] == [chat[2].name], current.output
 
 
 @pytest.mark.long

@@ -6,7 +6,6 @@
 import base64
 import json
 from collections.abc import Callable, Iterator
-from functools import partial
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
@@ -14,7 +13,6 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.harness.ansible.command import Run
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.schedule.booted import ANSIBLE_PLAYBOOK, Booted, Control, booted
@@ -264,29 +262,6 @@ def self_contained(kubeconfig: Path) -> str:
     authority = Path(cluster.pop("certificate-authority")).read_bytes()
     cluster["certificate-authority-data"] = base64.b64encode(authority).decode()
     return yaml.safe_dump(content)
-
-
-@pytest.mark.parametrize("user", [None, "nobody"])
-def test_trial_makes_a_list_current_in_the_state_of_a_running_loop(
-    schedule: Role, host: Booted, nodes: list[Beam], user: str | None
-) -> None:
-    def install(checkout: str, listed: list[Beam], **options: Any) -> Run:
-        schedule.file = Path(f"/root/{checkout}/app.cluster.yml")
-        file = schedule.inventory(chat={**topology_of_nodes(listed), "policy": {"scope": ["*"]}})
-        options |= {"schedule_loop": True, "schedule_interval": 2, "schedule_systemd_user": user}
-        return schedule.apply(**options, schedule_inventories=[str(file)], schedule_trial=None)
-
-    for checkout, listed in (("first", nodes[:2]), ("second", nodes)):
-        install(checkout, listed).ok()
-        wait(host, partial(is_whole, listed), "a whole mesh")
-    owners = ("sh", "-c", "find /var/lib/selfheal-selfheal/ -printf '%U\\n' | sort -u")
-    before = host.ok(*owners)
-    refused = install("third", nodes[:2])
-    assert refused.code
-    assert f"It omits running members: {nodes[2].name}." in refused.text
-    assert "[WARNING]: schedule" not in install("third", nodes[:2], schedule_make_current=True).ok().text
-    wait(host, lambda: is_whole(nodes[:2]), "the removal")
-    assert host.ok(*owners) == before
 
 
 def test_trial_runs_the_project_in_the_sandbox_and_a_failed_one_changes_nothing(

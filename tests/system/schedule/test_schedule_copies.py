@@ -13,7 +13,7 @@ import pytest
 from tests.harness.ansible.command import Run
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole
 from tests.harness.git import Checkout, Origin
-from tests.harness.schedule.role import Scheduler, changed, scheduler, topology_of_nodes
+from tests.harness.schedule.role import Scheduler, scheduler, topology_of_nodes
 
 FILE = "app.cluster.yml"
 RUN = "/etc/selfheal/selfheal/run"
@@ -32,12 +32,6 @@ def install(schedule: Scheduler, checkout: Checkout, **options) -> Run:
     return schedule.apply(schedule_inventories=[str(checkout.path / FILE)], **options).ok()
 
 
-def refuse(schedule: Scheduler, checkout: Checkout) -> str:
-    run = schedule.apply(schedule_inventories=[str(checkout.path / FILE)])
-    assert run.code, run.output
-    return run.text
-
-
 WHOLE = "chat:? whole"
 """The row of the table, or the only line of a run without news."""
 
@@ -45,77 +39,6 @@ WHOLE = "chat:? whole"
 def scheduled_run(schedule: Scheduler) -> str:
     schedule.host.run(RUN)
     return " ".join(schedule.host.read(OUTPUT).split())
-
-
-@pytest.mark.parametrize(
-    "sizes",
-    [
-        pytest.param((3, 4), id="growth"),
-        pytest.param((3, 4, 3, 4), id="revert"),
-    ],
-)
-def test_git_or_a_person_decides_whether_an_installation_may_remove_a_running_member(
-    tmp_path: Path, sizes: Sequence[int]
-) -> None:
-    origin = Origin(tmp_path)
-    with scheduler(tmp_path, **OPTIONS) as schedule, beams(4) as nodes:
-        laptop = origin.clone().commit(listing(nodes[:3])).push()
-        first = laptop.head
-        for listed in (nodes[:size] for size in sizes):
-            laptop.commit(listing(listed)).push()
-            assert WARNING not in install(schedule, origin.clone(depth=1), schedule_trial=False).output
-            assert re.search(WHOLE, scheduled_run(schedule))
-            assert is_whole(listed)
-
-        retried = origin.clone(depth=1, commit=first)
-        error = refuse(schedule, retried)
-        assert f"git shows that this one is older. It omits running members: {nodes[3].name}." in error
-        assert "-e schedule_make_current=true, which confirms their removal" in error
-        assert re.search(WHOLE, scheduled_run(schedule)), "the previous schedule is still installed"
-        assert is_whole(nodes)
-
-        assert changed(install(schedule, retried, schedule_make_current="true")) == 3
-        assert re.search(WHOLE, scheduled_run(schedule))
-        assert is_whole(nodes[:3])
-        again = install(schedule, retried)
-        assert (changed(again), WARNING in again.output) == (0, False)
-
-
-def test_list_without_git_becomes_current_once_it_omits_no_running_member(tmp_path: Path) -> None:
-    origin = Origin(tmp_path)
-    with scheduler(tmp_path, **OPTIONS) as schedule, beams(3) as nodes:
-        install(schedule, origin.clone().write(listing(nodes)), schedule_trial=False)
-        assert re.search(WHOLE, scheduled_run(schedule))
-        shorter = origin.clone().write(listing(nodes[:2]))
-        assert f"It omits running members: {nodes[2].name}." in refuse(schedule, shorter)
-        nodes[2].kill()
-        run = install(schedule, shorter)
-        assert (changed(run), WARNING in run.output, "behind" in run.text) == (3, False, False)
-        assert re.search(WHOLE, scheduled_run(schedule))
-
-
-def test_job_in_a_new_container_removes_a_node_of_a_generated_list_or_fails_with_the_remedy(tmp_path: Path) -> None:
-    origin = Origin(tmp_path)
-    with scheduler(tmp_path, **OPTIONS) as schedule, beams(3) as nodes:
-        policy = {"scope": ["*"], "absent_for": 0, "confirmation_interval": 0}
-        chat = {**topology_of_nodes(nodes), "strategy": "command", "config": {"argv": ["cat", "nodes.json"]}}
-        cluster = json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"chat": {**chat, "policy": policy}}})
-        laptop = origin.clone()
-
-        def merge(listed: Sequence[Beam]) -> Checkout:
-            laptop.commit({FILE: cluster, "nodes.json": json.dumps([one.name for one in listed])}).push()
-            return origin.clone(depth=1)
-
-        for listed in (nodes[:2], nodes):
-            install(schedule, merge(listed))
-            assert re.search(WHOLE, scheduled_run(schedule))
-        job = merge(nodes[:2])
-        error = refuse(schedule, job)
-        assert f"let it REMOVE {nodes[2].name}" in error
-        assert "-e schedule_make_current=true" in error
-        install(schedule, job, schedule_make_current=True)
-        assert "pruned 1" in scheduled_run(schedule)
-        assert is_whole(nodes[:2])
 
 
 def test_runs_by_hand_report_a_failing_schedule_and_obey_a_pause_under_another_name(tmp_path: Path) -> None:

@@ -20,7 +20,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.finder import find_project
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.outdated_lists import may_become_current
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.project import Controller
 
 from tests.harness.erlang.beam import COOKIE, Beam, beams, wait_whole
@@ -143,12 +142,9 @@ class Team:
     def _install(self, checkout: Checkout) -> Mapping[str, Any]:
         """Do what the role does, and return the result of the schedule's first run."""
         project = find_project([FILE], [], Controller(str(checkout.path)))
-        variables = {"SCHEDULE": "selfheal", "INSTALLED_FROM": project.origin, "REVISION": project.revision}
-        variables["HAS_TRIAL"] = "true"
+        variables = {"SCHEDULE": "selfheal", "INSTALLED_FROM": project.origin}
         self._installed = (checkout.path / FILE).read_text(), variables
-        newer = self._run(self._installed[0], {**variables, "TRIAL": "make_current:"})["memory"]["superseded"]
-        if newer and may_become_current(newer):
-            self._run(self._installed[0], {**variables, "TRIAL": "make_current:chat"})
+        self._run(self._installed[0], {**variables, "TRIAL": "true"})
         return self._scheduled()
 
     def _scheduled(self) -> Mapping[str, Any]:
@@ -203,6 +199,6 @@ def test_trial_knows_that_an_earlier_list_had_a_member_under_another_name(tmp_pa
             ]
 
         run(3, inspects=False)
-        os.environ["SELFHEAL_CLUSTER_TRIAL"] = "make_current:"
+        os.environ["SELFHEAL_CLUSTER_TRIAL"] = "true"
         (refused,) = run(2, inspects=True)["refused"]
         assert refused["reason"] != "never_listed"

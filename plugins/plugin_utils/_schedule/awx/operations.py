@@ -43,7 +43,6 @@ SURVEYS = {
 }
 _OWN_VARIABLES = {
     "clear_holds": {"converge_clear_holds": True},
-    "make_current": {"converge_make_current": True},
 }
 
 

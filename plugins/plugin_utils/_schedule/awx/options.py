@@ -15,8 +15,8 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ....module_utils._io.awx_job import TEMPLATES_VARIABLE
 from .client import Login
 
-OPERATIONS = ("status", "pause", "rolling", "remove", "clear_holds", "make_current")
-CONVERGING = ("clear_holds", "make_current")
+OPERATIONS = ("status", "pause", "rolling", "remove", "clear_holds")
+CONVERGING = ("clear_holds",)
 """The operations that run the schedule's own playbook."""
 _WITHOUT_STATE = ("status", "remove")
 """The operations that need no stored state."""

@@ -19,7 +19,8 @@ type Result = dict[str, Any]
 
 OPERATION_KINDS = {
     "remove": "workflow_job_templates",
-    **dict.fromkeys(("preview_removals", "pause", "rolling", "status", "clear_holds", "make_current"), "job_templates"),
+    **dict.fromkeys(("preview_removals", "pause", "rolling", "status", "clear_holds"), "job_templates"),
+    "make_current": "job_templates",  # only found and deleted
     **dict.fromkeys(("trial", "alert"), "job_templates"),
     "alert_inventory": "inventories",
 }

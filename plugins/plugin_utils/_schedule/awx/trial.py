@@ -6,11 +6,9 @@
 from collections.abc import Mapping
 from typing import Any, NoReturn
 
-from ....module_utils._model.names import abbreviate_names
 from ..._inventory.source_options import PluginError
 from ..._report.trial import TRIAL_ARTIFACT, TRIAL_VARIABLE, TrialOutcome, is_ssh_failure, read_outcome
 from .failures import describe_failure
-from .options import AwxOptions
 from .session import Result, Session
 from .state import refuse_stateless
 
@@ -36,9 +34,7 @@ def plan_trial(session: Session, variables: Mapping[str, Any]) -> Result:
 
 
 def judge_trial(session: Session, template: Mapping[str, Any], launch: Mapping[str, Any], state_host: str) -> Result:
-    """Show the trial's table, and return in ``outdated`` why the jobs would remove no member, if that is so.
-
-    ``tried`` has what the trial found about each topology.
+    """Show the trial's table, and return in ``tried`` what the trial found about each topology.
 
     :param template: the result of the module that created the trial's template.
     :param launch: the result of the module that launched the job and waited for it.
@@ -76,18 +72,7 @@ def judge_trial(session: Session, template: Mapping[str, Any], launch: Mapping[s
             unread,
             f"The job is at {page}. Correct the cause above, or set schedule_trial: false if the cluster is down",
         )
-    return {"outdated": _describe_outdated(session.options, list(outcome.superseded)), "tried": dict(outcome.clusters)}
-
-
-def _describe_outdated(options: AwxOptions, topologies: list[str]) -> str:
-    if not topologies:
-        return ""
-    add = "" if "make_current" in options.operations else "add make_current to schedule_awx_operations, run the role, "
-    return (
-        f"the schedule is installed, but removes no member of {abbreviate_names(topologies)}, because someone has used "
-        f"a newer node list than the repository's. Push that list. If the repository is right, {add}launch the "
-        f'template "{options.name_of("make_current")}", and run the role again.'
-    )
+    return {"tried": dict(outcome.clusters)}
 
 
 def _find_problem(job: Mapping[str, Any], outcome: TrialOutcome | None) -> str:

@@ -67,9 +67,3 @@
   selfheal.cluster.schedule_step:
     step: list_missing_objects
   when: ansible_check_mode
-
-# This comes last, because its remedy is one of the operations
-- name: Fail if the node list is outdated
-  ansible.builtin.fail:
-    msg: "{{ __schedule_subject }}: {{ __schedule_awx_trial_result.outdated }}"
-  when: __schedule_has_trial and __schedule_awx_trial_result.outdated is truthy

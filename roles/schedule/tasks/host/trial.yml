@@ -42,7 +42,3 @@
           obstacle: "{{ __schedule_trial_run.stderr | default(__schedule_trial_run.msg) }}"
           consequence: Nothing was changed on {{ inventory_hostname }}.{{ __schedule_vault_hint }}
       register: __schedule_trial_verdict
-
-- name: Make outdated node lists current
-  ansible.builtin.include_tasks: try_again.yml
-  when: __schedule_trial_verdict.make_current | length > 0

@@ -120,7 +120,3 @@
              else 'its container ended with the exit code ' ~ __schedule_kubernetes_exit_code ~ '. '
                   ~ __schedule_kubernetes_container.terminated.message | default('') | trim | regex_search('.*$')
              if __schedule_kubernetes_exit_code > 124 and __schedule_kubernetes_exit_code != 250 else '' }}
-
-- name: Make outdated node lists current
-  ansible.builtin.include_tasks: try_again.yml
-  when: __schedule_trial_verdict.make_current | length > 0

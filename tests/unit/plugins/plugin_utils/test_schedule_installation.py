@@ -12,7 +12,7 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.action.schedule_step import _judge_trial, _judge_trial_and_lists
+from ansible_collections.selfheal.cluster.plugins.action.schedule_step import _judge_trial
 from ansible_collections.selfheal.cluster.plugins.modules.schedule_files import _install
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.trial import TrialOutcome, format_trial_line
@@ -60,14 +60,13 @@ def test_directory_of_the_schedule_may_be_a_link(tmp_path: Path) -> None:
 
 
 def trial_line(**fields: Any) -> str:
-    return format_trial_line(TrialOutcome([], [], {}, {}, None, {}, [], [], {})._replace(**fields))
+    return format_trial_line(TrialOutcome([], [], {}, {}, None, [], [], {})._replace(**fields))
 
 
-def judge(outcome: dict[str, Any] | None, **options: Any) -> dict[str, Any]:
+def judge(outcome: dict[str, Any] | None, **options: Any) -> list[str]:
     output = 'selfheal.cluster trial: {"table": []}' if outcome is None else trial_line(**outcome)
-    usual = dict.fromkeys(("topologies", "own_playbook", "obstacle", "consequence", "made_current"), "")
-    switches = dict.fromkeys(("uses_ssh", "is_confirmed"), False)
-    return _judge_trial_and_lists({"output": output, **usual, **switches, **options})
+    usual = dict.fromkeys(("topologies", "own_playbook", "obstacle", "consequence"), "")
+    return _judge_trial({"output": output, **usual, "uses_ssh": False, **options})
 
 
 @pytest.mark.parametrize(
@@ -77,8 +76,6 @@ def judge(outcome: dict[str, Any] | None, **options: Any) -> dict[str, Any]:
         ({"warnings": {"chat": "discovery failed"}}, {}, "'chat': discovery failed.*schedule_trial=false"),
         (None, {"obstacle": "no pod."}, "no result: no pod.*schedule_trial=false"),
         (None, {}, "reported no result.*another release of the collection, update it"),
-        ({"superseded": {"chat": {"by": "CI", "is_older": True, "running": []}}}, {}, "schedule_make_current=true"),
-        ({"superseded": {"chat": {"by": "CI", "is_older": False, "running": ["a"]}}}, {}, "schedule_make_current=true"),
     ],
 )
 def test_trial_that_does_not_prove_the_job_fails_the_installation(outcome, options, error: str) -> None:
@@ -86,13 +83,9 @@ def test_trial_that_does_not_prove_the_job_fails_the_installation(outcome, optio
         judge(outcome, **options)
 
 
-def test_list_that_omits_no_running_member_becomes_current_without_a_confirmation() -> None:
-    assert judge({"superseded": {"chat": {"by": "CI", "is_older": False, "running": []}}})["make_current"] == ["chat"]
-
-
 @pytest.mark.parametrize(("user", "uses_ssh"), [(1000, False), (None, True)])
 def test_image_needs_the_pods_user_only_for_ssh(user: int | None, uses_ssh: bool) -> None:
-    assert judge({"unknown_user": user}, uses_ssh=uses_ssh)["warnings"] == []
+    assert judge({"unknown_user": user}, uses_ssh=uses_ssh) == []
 
 
 @pytest.mark.parametrize(

@@ -148,11 +148,11 @@ def test_alert_jobs_keep_a_vault_password_that_has_the_name_of_the_ssh_key(site)
     assert alert["credentials"] == [vault, "reader"]
 
 
-def test_make_current_gets_the_variables_of_a_scheduled_job(site):
-    site.configure(operations=["make_current"], survey=[{"variable": "stage", "default": "prod"}, {"variable": "x"}])
+def test_clear_holds_gets_the_variables_of_a_scheduled_job(site):
+    site.configure(operations=["clear_holds"], survey=[{"variable": "stage", "default": "prod"}, {"variable": "x"}])
     (template,) = site.run("plan_operations", notify={}, copies=[])["templates"]
-    assert (template["name"], template["playbook"]) == ("heal make current", "converge.yml")
-    assert (template["variables"]["stage"], template["variables"]["converge_make_current"]) == ("prod", True)
+    assert (template["name"], template["playbook"]) == ("heal clear holds", "converge.yml")
+    assert (template["variables"]["stage"], template["variables"]["converge_clear_holds"]) == ("prod", True)
 
 
 def test_surveys_are_valid_and_override_no_option_of_rolling():

@@ -21,7 +21,7 @@ def check_files(site, options, topology):
 
 
 def judge_stateless_trial(site):
-    outcome = TrialOutcome([], ["chat", "web"], {}, {}, None, {}, [], stateless=["chat"], clusters={})._asdict()
+    outcome = TrialOutcome([], ["chat", "web"], {}, {}, None, [], stateless=["chat"], clusters={})._asdict()
     job = site.awx.add("jobs", {"status": "successful", "artifacts": {"selfheal_cluster_trial": outcome}})
     site.run("judge_trial", template={"id": 1}, launch=job, state_host="")
 
@@ -69,8 +69,8 @@ def test_joins_only_removes_nothing_and_has_no_template_that_needs_a_state(empty
     empty.configure(joins_only=True, operations=["status", "remove"])
     empty.run("check_options")
     assert empty.options.job_variables["converge_policy_override"] == {"prune": False}
-    empty.configure(operations=["status", "pause", "rolling", "clear_holds", "make_current"])
-    with pytest.raises(PluginError, match="operations: pause, rolling, clear_holds, make_current: cannot work"):
+    empty.configure(operations=["status", "pause", "rolling", "clear_holds"])
+    with pytest.raises(PluginError, match="operations: pause, rolling, clear_holds: cannot work"):
         empty.run("check_options")
     empty.configure(operations=[], state_namespace="ops")
     with pytest.raises(PluginError, match="these jobs have one"):

@@ -7,21 +7,17 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.trial import TrialOutcome
 
-OUTCOME = TrialOutcome(["chat whole"], ["chat"], {}, {}, None, {}, [], [], {})._asdict()
+OUTCOME = TrialOutcome(["chat whole"], ["chat"], {}, {}, None, [], [], {})._asdict()
 
 
 def judge(site, status, outcome=None, **fields):
     artifacts = {"selfheal_cluster_trial": outcome} if outcome else {}
     job = site.awx.add("jobs", {"status": status, "artifacts": artifacts, **fields})
-    return site.run("judge_trial", template={"id": 1}, launch=job, state_host="")["outdated"]
+    return site.run("judge_trial", template={"id": 1}, launch=job, state_host="")["tried"]
 
 
-def test_table_is_shown_and_an_outdated_list_names_its_remedy(site):
-    assert (judge(site, "successful", {**OUTCOME, "newer": 1}), site.session.output) == ("", ["chat whole"])
-    outdated = {**OUTCOME, "superseded": {"chat": {}}}
-    assert "add make_current to schedule_awx_operations" in judge(site, "successful", outdated)
-    site.configure(operations=["make_current"])
-    assert 'right, launch the template "heal make current"' in judge(site, "successful", outdated)
+def test_table_is_shown(site):
+    assert (judge(site, "successful", {**OUTCOME, "newer": 1}), site.session.output) == ({}, ["chat whole"])
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,9 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+breaking_changes:
+  - >-
+    schedule - the trial no longer checks whether the node list is outdated, and the role no longer runs git. Delete
+    ``schedule_make_current``, and ``make_current`` from ``schedule_awx_operations``. To remove a member that the
+    schedule keeps, name it in ``converge_remove``.
