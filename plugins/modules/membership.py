@@ -63,11 +63,6 @@ options:
     description: How long to wait for another run's lock. The run then ends without changes, and does not fail.
     type: str
     default: "30"
-  make_current:
-    description: Makes this run's node list the current one, although another copy of the project has used a newer
-      list (refusal C(superseded)). A loop does this once.
-    type: bool
-    default: false
   max_rounds:
     description: How many rounds a run may take. Each round reads the cluster, and makes the next changes.
     type: int
@@ -360,7 +355,6 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
         state.table.clear_pending_change()
     if params["clear_holds"]:
         state.holds.clear()
-    state.copies.makes_current = params["make_current"]
     state.schedule.mask_secrets = state.events.mask_secrets = request.mask_secrets
     state.events.has_hook, state.events.hook_id = params["queue_events"], params["hook_id"] or ""
     announcing_failure = nullcontext() if request.check_mode else state.events.recording_failure()
@@ -392,7 +386,6 @@ COMMAND = Command(
         "full": {"type": "bool", "default": False},
         "hook_id": {"type": "str"},
         "lock_timeout": {"type": "str", "default": "30"},
-        "make_current": {"type": "bool", "default": False},
         "max_rounds": {"type": "int", "default": 5},
         "memory_settle": {"type": "bool", "default": False},
         "policy_override": {"type": "dict"},

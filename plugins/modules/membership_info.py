@@ -472,12 +472,6 @@ memory:
     changed:
       description: When a run last changed the cluster, in UTC, or V(none) if unknown.
       type: str
-    superseded:
-      description:
-        - V(none), unless another copy of the project has used a newer node list.
-        - The keys are C(by) (that copy), C(is_older) (whether git shows that this run's list is older) and C(running)
-          (the running members that this run's list omits, or V(none) if the cluster could not be read).
-      type: dict
   sample:
     location: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
     folder: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
@@ -489,7 +483,6 @@ memory:
     paused:
     holds: []
     changed: "2026-11-22T13:50:00Z"
-    superseded:
 picture:
   description: A text diagram of the cluster's links or member table, as a list of lines.
   returned: always

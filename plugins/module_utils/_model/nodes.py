@@ -209,6 +209,11 @@ class Discovery:
         """The names of the nodes that the source offers to their peers before they are ready."""
         return frozenset(node.name for node in self.nodes if node.attributes.get(PUBLISHED) is True)
 
+    @property
+    def parts(self) -> Sequence[SourceListing]:
+        """What each source lists, even if the topology has only one."""
+        return self.listings or (SourceListing("", self.names, is_generated=self.is_generated),)
+
     def possible_sources(self, member: str) -> Sequence[SourceListing]:
         """Return the listings from which a member may be missing, judging by its basename. In doubt, that is all."""
         basename = member.partition("@")[0]
@@ -221,7 +226,11 @@ class Discovery:
 
     def may_generate(self, member: str) -> bool:
         """Return True if a source that could list the member is not written by a person."""
-        return any(one.is_generated for one in self.possible_sources(member) or (self,))
+        return any(one.is_generated for one in self.possible_sources(member) or self.parts)
+
+    def may_be_written(self, member: str) -> bool:
+        """Return True if a person writes a source that could list the member."""
+        return not all(one.is_generated for one in self.possible_sources(member) or self.parts)
 
 
 def pod_of_node(node: Node | None) -> str:

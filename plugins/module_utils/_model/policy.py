@@ -45,6 +45,9 @@ class AbsenceEvidence:
     ``pods``: maps member IDs to the pods in which these members ran, or to nothing if they ran elsewhere.
     ``old_side``: the former members that run apart, and that ``policy.handover_for`` links to the listed nodes.
     ``returned``: the running members that a run has disconnected, and that are back.
+    ``of_other_lists``: in a schedule, the nodes that only other lists have had, with the explanation for users.
+    ``restarted``: the nodes whose delay another schedule keeps restarting, with the explanation for users.
+    ``only_generated``: with written and generated sources, the members that only a generated source has listed.
     ``never_listed``: the members that a schedule has seen running, and that its frozen list may simply not know.
     ``once_listed``: the members that the source has listed and now omits.
     ``aliases``: maps other names of nodes, such as those of their inventory hosts, to their names or hosts.
@@ -77,6 +80,9 @@ class AbsenceEvidence:
     once_listed: frozenset[str] = frozenset()
     aliases: Mapping[str, frozenset[str]] = frozendict()
     pods: Mapping[str, str] = frozendict()
+    of_other_lists: Mapping[str, str] = frozendict()
+    restarted: Mapping[str, str] = frozendict()
+    only_generated: frozenset[str] = frozenset()
 
     def seconds_absent(self, name: str) -> float:
         """Return the node's seconds of absence from the source that count towards ``policy.absent_for``, or 0."""

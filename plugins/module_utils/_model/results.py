@@ -143,18 +143,6 @@ class HoldResult(TypedDict):
     detail: str
 
 
-class SupersededResult(TypedDict):
-    """Why a run's node list is outdated.
-
-    ``by``: the copy of the project that has the newest list. ``is_older``: whether git shows this list to be older.
-    ``running``: the running members that this list omits, or None if the cluster could not be read.
-    """
-
-    by: str
-    is_older: bool
-    running: list[str] | None
-
-
 class StateSummary(TypedDict):
     """The result key ``memory``: a summary of the topology's stored state.
 
@@ -171,7 +159,6 @@ class StateSummary(TypedDict):
     paused: str | None
     holds: list[HoldResult]
     changed: str | None
-    superseded: SupersededResult | None
 
 
 class MemberResult(TypedDict):

@@ -50,6 +50,8 @@ def refuse_until_due(name: str, observation: Observation, policy: Policy, absenc
         return None
     if refusal or not absence.clock:
         return refusal
+    if listed_as in absence.restarted:
+        return Refusal(absence.restarted[listed_as], Reason.NOT_YET)
     entry = observation.member_table.by_name.get(name) if observation.member_table else None
     state = "lost" if entry and entry.lost else "missing"  # the source may still list the node of a lost member
     since = (

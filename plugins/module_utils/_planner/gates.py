@@ -5,7 +5,6 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple
 
 from .._model.harm import BrokenPath, HoldStatus, StepKey
 from .._model.plan import CONNECT, PRUNE, REFUSE, Action
@@ -16,19 +15,6 @@ _LINKS_LOST_AGAIN = (
     "cookies or keys match on all members. A later run will retry"
 )
 _NOT_THE_KNOWN_CLUSTER = "this is not the cluster that earlier runs saw, and policy.allow_new_cluster is not set"
-SUPERSEDED = "another copy of the project has a newer node list, so this copy must be updated first"
-
-
-class Superseded(NamedTuple):
-    """A node list that another copy of the project has replaced or disputes.
-
-    ``dropped``: the nodes that the other list omits. ``detail``: the text of the refusals.
-    ``message``: the fault, if there is one even without a refusal.
-    """
-
-    dropped: frozenset[str]
-    message: str
-    detail: str = SUPERSEDED
 
 
 @dataclass(frozen=True)
@@ -45,7 +31,8 @@ class ChangeBlockers:
     ``is_mesh``: whether a connect only adds a link, which is safe without the stored state.
     ``holds``: the steps that did harm.
     ``broken_paths``: the pairs of nodes that cannot reach each other, and so must not be linked.
-    ``superseded``: set if this copy of the project is behind. It then prunes no member.
+    ``dispute``: set while the lists of a schedule's pods differ. No member is pruned then.
+    ``withheld``: a message for each listed node that another list has dropped, and that is not added again.
     """
 
     paused: str | None
@@ -58,17 +45,16 @@ class ChangeBlockers:
     is_mesh: bool
     holds: Sequence[HoldStatus]
     broken_paths: Sequence[BrokenPath]
-    superseded: Superseded | None
+    dispute: str
+    withheld: Mapping[str, str]
 
     @property
     def may_settle_pending_change(self) -> bool:
         """Whether a run may end an earlier change. That adds and removes no member, so the other gates do not apply."""
         return not (self.paused or self.out_of_reach or self.new_cluster)
 
-    def would_add_back(self, action: Action) -> bool:
-        """Return True if the action gives a place or data to a node that a newer copy of the project has dropped."""
-        is_dropped = self.superseded is not None and action.node in self.superseded.dropped
-        return is_dropped and action.kind == CONNECT and not self.is_mesh and action.reason != Reason.REPAIR
+    def refuse_to_add_back(self, name: str) -> Action:
+        return Action(REFUSE, name, Reason.SUPERSEDED, refused=CONNECT, detail=self.withheld[name])
 
     def refuse_action_if_held(self, action: Action) -> Action:
         """Return a refusal if a hold covers the action, which must have its operation. Otherwise return the action."""
@@ -81,8 +67,8 @@ class ChangeBlockers:
         """Return the action unchanged, or a refusal if one of the blocking conditions applies to it."""
         if action.kind not in (CONNECT, PRUNE):
             return action
-        if self.superseded and self.would_add_back(action):
-            return Action(REFUSE, action.node, Reason.SUPERSEDED, refused=CONNECT, detail=self.superseded.detail)
+        if action.kind == CONNECT and action.node in self.withheld and action.reason != Reason.REPAIR:
+            return self.refuse_to_add_back(action.node)
         if self.paused:
             return Action(REFUSE, action.node, Reason.PAUSED, refused=action.kind, detail=self.paused)
         if self.out_of_reach and (action.kind == PRUNE or not self.is_mesh):
@@ -111,6 +97,7 @@ NO_STORED_STATE = ChangeBlockers(
     is_mesh=True,
     holds=(),
     broken_paths=(),
-    superseded=None,
+    dispute="",
+    withheld={},
 )
 """The gates for a plan that is only shown, and for which no state was read."""

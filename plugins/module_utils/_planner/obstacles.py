@@ -40,12 +40,6 @@ class Override(NamedTuple):
     risks: tuple[str, ...] = ()
 
 
-def override_to_make_current(planned: Plan) -> Override:
-    """Return the override for a superseded node list. Its nodes are the members that this list would remove."""
-    leaving = (one.node for one in planned.refusals if one.refused == PRUNE and one.reason == Reason.SUPERSEDED)
-    return Override(Reason.SUPERSEDED, tuple(leaving), {"converge_make_current": True})
-
-
 def explain_obstacles(
     planned: Plan,
     discovery: Discovery,
@@ -131,6 +125,8 @@ class _Trial:
             if not later:
                 self._is_allowed = True
                 return found
+            if later == refusal:
+                return found
             refusal = later
 
     def name_members(self, steps: Sequence[Action]) -> tuple[str, ...]:
@@ -173,7 +169,8 @@ class _Trial:
         """Override the obstacle. Return False if no option does that, or if that option has been tried."""
         name, table = refusal.node, self._observation.member_table
         entry = table.by_name.get(name) if table else None
-        if refusal.reason in OVERRIDABLE_REFUSALS and refusal.refused == PRUNE:
+        needs_switch = refusal.reason == Reason.PRUNE_LIVE and not may_prune_running_members(self._policy, self._rules)
+        if refusal.reason in OVERRIDABLE_REFUSALS and refusal.refused == PRUNE and not needs_switch:
             named, key = self._policy.remove or (), self._observation.member_key(name)
             self._policy = replace(self._policy, remove=(*named, key))
             return key not in named

@@ -45,8 +45,8 @@ def plan(
     held = (Action(PRUNE, name, Reason.NOT_DESIRED) for status in gates.holds for name in status.hold.nodes)
     kept = _find_held_actions(held, observation, rules, gates)
     kept.update((name, Refusal(detail, Reason.MAINTENANCE)) for name, detail in gates.maintenance.items())
-    if gates.superseded:
-        kept.update(dict.fromkeys(observation.members, Refusal(gates.superseded.detail, Reason.SUPERSEDED)))
+    if gates.dispute:
+        kept.update(dict.fromkeys(observation.members, Refusal(gates.dispute, Reason.SUPERSEDED)))
     prunes = tuple(
         mark_if_draining(action, discovery, observation, policy, rules, absence)
         for action in prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, kept)
@@ -61,7 +61,7 @@ def plan(
     connects = _plan_connects(discovery, observation, policy, rules, staying | old_side, gates, old_side)
     linked = refuse_harmful_connects(connects, observation, rules)
     blockers = (
-        *filter(None, [gates.new_cluster, gates.superseded and gates.superseded.message]),
+        *filter(None, [gates.new_cluster]),
         *_describe_health_problems(discovery, observation, policy),
         *describe_embedded_database_faults(observation, rules),
         *compare_member_lists(discovery, observation, lambda name: is_protected(name, policy)),
@@ -113,17 +113,20 @@ def _plan_connects(
             wanted.add(node.name)
     if not wanted.isdisjoint(observation.views):
         wanted.update(name for name in old_side & observation.views.keys() if not observation.views[name].stopping)
-    if gates.holds or gates.broken_paths or gates.superseded:
+    if gates.holds or gates.broken_paths or gates.withheld:
         # The other nodes are planned without these nodes, so that they do not wait for them or connect through them.
         additions = rules.plan_additions(discovery, observation, frozenset(wanted), staying)
         connects = [action for action in additions if action.kind == CONNECT]
         members = observation.member_table.by_name if observation.member_table else {}
         new = (action for action in connects if action.node not in members)
         held = _find_held_actions(new, observation, rules, gates)
+        adding = {action.node for action in connects if action.reason != Reason.REPAIR}
         kept_out = {
             **find_nodes_to_keep_out(connects, observation, gates.broken_paths, gates.holds, gates.is_mesh),
             **{name: refuse_connect_for(name, why) for name, why in held.items()},
-            **{one.node: gates.refuse_action_if_blocked(one) for one in connects if gates.would_add_back(one)},
+            **{
+                name: gates.refuse_to_add_back(name) for name in gates.withheld if name in adding or name not in members
+            },
         }
         yield from (kept_out[name] for name in sorted(wanted.intersection(kept_out)))
         wanted.difference_update(kept_out)

@@ -31,8 +31,10 @@ OVERRIDABLE_REFUSALS = (
     Reason.NEVER_LISTED,
     Reason.NO_MEMORY,
     Reason.NOT_YET,
+    Reason.PRUNE_LIVE,
     Reason.PRUNE_OFF,
     Reason.STILL_RUNNING,
+    Reason.SUPERSEDED,
     Reason.TOO_FEW_DESIRED,
     Reason.UNPLACED,
 )
@@ -87,6 +89,7 @@ def prune_actions(
             or _refuse_if_cluster_state_forbids_prune(
                 name, discovery, observation, policy, rules, other_names, unmatched, aliases
             )
+            or _refuse_if_list_may_be_old(name, discovery, observation, policy, absence)
         )
         if not verdict and (early := refuse_until_due(name, observation, policy, absence)):
             verdict = _refuse_prune(name, early.code, early.cause)
@@ -264,6 +267,8 @@ def _refuse_if_absence_unproven(
         return _refuse_prune(name, Reason.PARTIAL, "pruning waits for a complete discovery")
     if listed_as in absence.claimed:
         return _refuse_prune(name, Reason.CLAIMED, absence.claimed[listed_as])
+    if listed_as in absence.of_other_lists and policy.remove is None:
+        return _refuse_prune(name, Reason.SUPERSEDED, absence.of_other_lists[listed_as])
     if name in absence.never_listed and policy.remove is None and not policy.prune_unauthoritative:
         return _refuse_prune(
             name,
@@ -404,6 +409,22 @@ def _refuse_if_unreachable_node_matches(name: str, observation: Observation, ali
     )
     return _refuse_prune(
         name, Reason.UNIDENTIFIED, f"{detail}. {entry.to_remove}" if entry and is_dead and entry.to_remove else detail
+    )
+
+
+def _refuse_if_list_may_be_old(
+    name: str, discovery: Discovery, observation: Observation, policy: Policy, absence: AbsenceEvidence
+) -> Action | None:
+    """Refuse the removal of a running member that a written list omits, unless a person has allowed it."""
+    is_allowed = policy.prune_live or policy.remove is not None or name not in observation.responding_or_linked_nodes
+    is_written = discovery.may_be_written(name) and name not in absence.only_generated
+    if is_allowed or not is_written or not (discovery.nodes or policy.allow_empty):  # the limits refuse an empty list
+        return None
+    return _refuse_unless_approved(name, discovery, observation, policy) or _refuse_prune(
+        name,
+        Reason.PRUNE_LIVE,
+        "the member is still running, and a written list may be out of date. If a colleague has added the member, "
+        "update your list. If it should leave, stop it, or name it in converge_remove (in a module's task, remove)",
     )
 
 

@@ -168,9 +168,9 @@ class PlanExecutor:
             forced_out = self._driver.take_forced_leaves()
             record.record_rejoins([action for action in stage if action.node in forced_out])
             all_outcomes.update(outcomes)
-            self._record_outcomes(outcomes, record.observation)
+            self._record_outcomes(outcomes, record.observation, record.whole_list)
 
-    def _record_outcomes(self, outcomes: Outcomes, before: Observation) -> None:
+    def _record_outcomes(self, outcomes: Outcomes, before: Observation, discovery: Discovery | None) -> None:
         """Update the counts of recent prunes and connects, and the stored pending change, after a stage has run.
 
         A prune counts towards ``max_prune`` unless it definitely failed. A connect counts if it succeeded, or if it was
@@ -183,6 +183,8 @@ class PlanExecutor:
             if was_performed(outcome) or not isinstance(outcome, Failed)
         }
         self._state.prune_budget.release_reserved_prunes({action.node for action in prunes} - removed)
+        if removed and discovery:
+            self._state.copies.record_removals(removed, discovery, before)
         if prunes and self._driver.rules.is_mesh:
             stayed = {action.node for action, outcome in prunes.items() if not was_performed(outcome)}
             self._state.evictions.record({action.node for action in prunes} - stayed, before)

@@ -24,9 +24,12 @@ def read_gates(
 ) -> ChangeBlockers:
     """Return all conditions that block a change now. A caller that is exempt from one must replace it by name."""
     maintenance = state.maintenance.describe_members(observation.member_table)
-    behind, disputed = state.copies.find_superseded(discovery, observation), state.replicas.find_disagreement()
-    if behind and disputed:
-        behind = behind._replace(dropped=behind.dropped | disputed.dropped)
+    (dispute, disputed), withheld = state.replicas.find_disagreement(), state.copies.find_removed(discovery)
+    if not rules.is_mesh:
+        withheld.update(dict.fromkeys(disputed, dispute))
+    elif withheld:  # a node that is back must not stay with only some of its links
+        linked = frozenset().union(*(peers for name, peers in observation.peer_lists.items() if name not in withheld))
+        withheld = {name: why for name, why in withheld.items() if name not in linked}
     return ChangeBlockers(
         paused=state.pause.pause_message(),
         pending_change=state.table.pending_change(rules.request_check(observation)),
@@ -38,5 +41,6 @@ def read_gates(
         is_mesh=rules.is_mesh,
         holds=state.holds.statuses(),
         broken_paths=broken_paths,
-        superseded=behind or disputed,
+        dispute=dispute,
+        withheld=withheld,
     )

@@ -29,8 +29,6 @@ from .named_members import NamedMembers
 from .round import Round, RunMode, WorkLeft
 from .round_inputs import Context, LastSeen, PollSource
 
-_OUTDATED_LIST = "{} has used a newer node list, so the schedule removes no member until you update it"
-
 log = logging.getLogger(__name__)
 
 
@@ -110,9 +108,9 @@ class Reconciler:
         """
         with self.schedule.recording_failure():
             left = await self._converge(check_mode, max_rounds, changed, interval)
-        summary = self.record.extras.state_summary
-        newer = summary and summary["superseded"]
-        self.schedule.record_outcome(_OUTDATED_LIST.format(newer["by"]) if newer else "")
+        refusals = self.record.plan.refusals if self.record.plan and not self.replicas.find_disagreement()[0] else ()
+        blocked = (f"{one.node}: {one.detail}" for one in refusals if one.reason == Reason.SUPERSEDED)
+        self.schedule.record_outcome(next(blocked, ""))
         return left
 
     async def _converge(
@@ -153,9 +151,6 @@ class Reconciler:
             self._announcer.note_outcome(record, failure)
         self._announcer.announce(record, is_final=failure is not None)
         state.run_log.record_run(record.verdict, record.members, events, state.table.identities, unaided)
-        if record.whole_list and record.plan:
-            is_waiting = any(one.reason == Reason.NOT_YET for one in record.plan.refusals)
-            state.copies.record_effect(record.whole_list, record.observation, record.changed or is_waiting)
 
     def _check_outcome(self, check_mode: bool) -> None:
         """Raise RoundAborted if the rounds have ended with a result that fails the run."""
@@ -173,8 +168,7 @@ class Reconciler:
         self.record.describe_overdue = self._announcer.describe_overdue
         self._context.executor.harm.start_run(mode is not RunMode.APPLY)
         self._state.recorder.run = replace(self._state.recorder.run, is_read_only=is_read_only)
-        # The advice on an outdated schedule must not count on a list that check mode does not store.
-        self._state.copies.is_read_only = mode is not RunMode.APPLY and not self._state.copies.is_installation
+        self._state.copies.is_read_only = mode is not RunMode.APPLY
 
     async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: asyncio.Event | None) -> WorkLeft:
         left = WorkLeft(joins_first=mode is RunMode.APPLY)

@@ -19,7 +19,7 @@ from .._model.plan import CONNECT, KEEP, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._planner.named_removals import find_removable_members
-from .._planner.obstacles import explain_obstacles, override_to_make_current
+from .._planner.obstacles import explain_obstacles
 from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._rules.base import Rules
@@ -362,8 +362,7 @@ class Round:
         )
         final = final._replace(plan=planned)
         self._record.record_plan(discovery, final.observation, planned, self._driver.rules)
-        is_behind = self._state.copies.find_superseded(discovery, final.observation)
-        self._record.extras.overrides = [override_to_make_current(planned)] if is_behind else overrides
+        self._record.extras.overrides = overrides
         self._record.extras.removable = find_removable_members(
             planned, final.observation, self._inputs.policy, lambda policy: plan_with(policy, observation)
         )

@@ -133,7 +133,7 @@ class RoundInputs:
             self._record.discovery = discovery
             outcome, problem = self._record.abort_message_suffix, self._state.store.problem
             raise RoundAborted(f"the damaged state may hold a pause, {outcome}: {problem}")
-        if stale_schedule := self._state.copies.describe_stale_schedule(discovery, self._driver.rules.is_mesh):
+        if stale_schedule := self._state.copies.describe_stale_schedule(discovery):
             self._record.add_finding(stale_schedule)
         self._last.nodes = discovery.nodes or self._last.nodes
         return discovery

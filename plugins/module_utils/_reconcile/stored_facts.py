@@ -10,7 +10,7 @@ from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence
 from .._state.rules.cluster import with_known_fork
-from .._state.rules.nodes import find_once_listed, find_pods, find_successors, find_unknown_to_schedule
+from .._state.rules.nodes import find_once_listed, find_only_generated, find_pods, find_successors
 from .._state.safeguards.maintenance import is_abandoned
 from .._state.storage.clock import format_utc
 from .._state.topology_state import TopologyState
@@ -23,8 +23,8 @@ def read_absence_evidence(state: TopologyState, discovery: Discovery, observatio
     store, stored, copies, now = state.store, state.store.state, state.copies, state.store.clock()
     job, table = current_awx_job(), observation.member_table
     # A preview must refuse what the schedule refuses, because it proposes only refused members.
-    is_schedule = copies.copy.is_schedule or bool(job and job.is_preview)
-    unknown = find_unknown_to_schedule(stored, discovery, observation, copies.are_written) if is_schedule else ()
+    is_schedule = copies.copy.is_unattended or bool(job and job.is_preview)
+    of_other_lists, unknown = copies.find_foreign_members(discovery, observation) if is_schedule else ({}, frozenset())
     absence = replace(
         state.recorder.measure_absences(now.seconds),
         claimed=state.claims.found,
@@ -34,7 +34,10 @@ def read_absence_evidence(state: TopologyState, discovery: Discovery, observatio
         ran_on=find_successors(stored, discovery.nodes) if table and table.fails_over else {},
         pods=find_pods(stored) if discovery.pending_pods else {},
         returned=state.evictions.find_returned(observation),
-        never_listed=frozenset(unknown),
+        of_other_lists=of_other_lists,
+        never_listed=unknown,
+        restarted=copies.find_restarted_timers(discovery, observation),
+        only_generated=find_only_generated(stored),
         once_listed=find_once_listed(stored, observation),
         aliases=stored.aliases,
     )

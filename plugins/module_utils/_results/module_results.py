@@ -51,7 +51,6 @@ _NO_STATE: StateSummary = {
     "paused": None,
     "holds": [],
     "changed": None,
-    "superseded": None,
 }
 
 

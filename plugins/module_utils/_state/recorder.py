@@ -20,7 +20,6 @@ from .rules.readings import ClusterReading, Extras, Run, SourceReading, Stage
 from .rules.timers import open_counter
 from .storage.identity import hash_topology_on_any_controller
 from .storage.jobs import RunContext
-from .storage.schema import State
 from .storage.store import StateStore
 
 _NO_EXTRAS = Extras()
@@ -60,17 +59,9 @@ class Recorder:
         reading = SourceReading(
             self.run, now, discovery, own_list, attempt, answers, self._may_sample, lacks_cross_check
         )
-        before = store.state
-
-        def advance_newest(state: State) -> State:
-            nonlocal before
-            before = replace(state)
-            return advance(state, reading)
-
-        store.replace_state(advance_newest, now)
+        store.replace_state(lambda state: advance(state, reading), now)
         self.run = replace(self.run, is_first_round=False)
         self.caches.record_answers((*store.state.longest.values(), *store.state.polls.answers))
-        self._copies.note_stored_list(own_list, before)
         self._polled_at = now.seconds if store.state.polls.last == now.seconds else None
 
     def record_observation(

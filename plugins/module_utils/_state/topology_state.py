@@ -137,7 +137,6 @@ class TopologyState:
             "paused": self.pause.pause_message(),
             "holds": self.holds.summarize(),
             "changed": self.run_log.last_change_time(),
-            "superseded": self.copies.summarize_superseded(discovery, observation) if discovery else None,
         }
 
     @property
@@ -241,7 +240,6 @@ def _open_state_for_trial(
 ) -> TopologyState:
     """Return a state that has only the stored lists, names and pause. It is written only to store the trial's list."""
     state = TopologyState(topology, backend if makes_current else None, copy=copy)
-    state.copies.makes_current = state.copies.is_installation = makes_current
     if backend and not makes_current:
         backend.warn = lambda _finding: None
         with suppress(StateError):  # a trial may lack the schedule's volume

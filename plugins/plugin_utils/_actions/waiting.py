@@ -197,7 +197,7 @@ def _arguments_of_next_run(arguments: Mapping[str, Any], result: Result) -> dict
     """Return the arguments without the approvals that a run has used. A removed member's name may be reused."""
     following = {**arguments, "wait_timeout": REPEATED, "clear_holds": False, "memory_settle": False}
     if result["members"]:
-        following.update(make_current=False, remove=None if arguments.get("remove") is None else [])
+        following["remove"] = None if arguments.get("remove") is None else []
     return {key: value for key, value in following.items() if value is not None}
 
 

@@ -66,7 +66,7 @@ ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
         f"converge_{word}"
         for word in (
             *("action", "default_memory", "down", "event", "failure", "nodes", "policy_override", "remove", "result"),
-            *("also_fail_on", "clear_holds", "driver_override", "make_current", "together", "unreachable", "views"),
+            *("also_fail_on", "clear_holds", "driver_override", "together", "unreachable", "views"),
         )
     ),
     "report": frozenset(

@@ -16,7 +16,7 @@ from ...module_utils._io.version import COLLECTION_VERSION
 from ...module_utils._model.findings import Code
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.plan import CONNECT, PRUNE
-from ...module_utils._model.reasons import Reason, Verdict
+from ...module_utils._model.reasons import Verdict
 from ...module_utils._model.results import OverrideResult
 from .lines import TableLine
 from .markup import format_time
@@ -76,8 +76,7 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
             how = _describe_run(result.topology, variables, f"converge_remove={','.join(guests)}", "")
             yield TableLine(make_printable(f"To remove {members} from {result.topology}, {how}"), NOTICE)
         for one in result.data["overrides"] if not is_deploy else ():
-            operation = "make_current" if one["reason"] == Reason.SUPERSEDED else ""
-            how = _describe_run(result.topology, variables, one["variables"], operation)
+            how = _describe_run(result.topology, variables, one["variables"], "")
             yield TableLine(make_printable(f"To {_describe_purpose(one, result)}, {how}"), NOTICE)
 
 
@@ -90,7 +89,7 @@ def healing_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
 
 def _only_needs_connects(result: TopologyResult) -> bool:
     """Return True if ``converge`` would connect a node that responds, remove no member, and undo no removal."""
-    if result.memory["superseded"] or any(map(result.only_awaits_converge, result.refused)):
+    if any(map(result.only_awaits_converge, result.refused)):
         return False
     steps = [row for row in result.plan or () if row.action in (CONNECT, PRUNE)]
     return all(row.action == CONNECT for row in steps) and any(row.node not in result.unreachable for row in steps)
@@ -119,9 +118,6 @@ def describe_resume(paused: Sequence[str], variables: Mapping[str, Any]) -> Iter
 
 def _describe_purpose(override: OverrideResult, result: TopologyResult) -> str:
     nodes, is_removal = result.abbreviate_display_names(override["nodes"]), override["action"] == PRUNE
-    if override["reason"] == Reason.SUPERSEDED:
-        effect = f" and let it REMOVE {nodes}" if override["nodes"] else ""
-        return f"go back to this older node list of {result.topology}{effect}, in a copy that has this list"
     step = f"remove {nodes} from" if is_removal else f"add {nodes} to"
     loss = f" and LOSE {abbreviate_names(override['gives_up'])}" if override["gives_up"] else ""
     loss += f" and accept the RISK {abbreviate_names(override['risks'])}" if override["risks"] else ""

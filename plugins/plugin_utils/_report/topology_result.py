@@ -115,7 +115,7 @@ class TopologyResult:
 
     def only_awaits_converge(self, row: ActionRow) -> bool:
         """Return True for a removal that is refused only because an inspection does not query the source again."""
-        is_blocked = self.memory["paused"] or self.memory["holds"] or self.memory["superseded"]
+        is_blocked = self.memory["paused"] or self.memory["holds"]
         return row.reason == Reason.UNCONFIRMED and self.plan is not None and not is_blocked
 
     @cached_property

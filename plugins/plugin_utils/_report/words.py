@@ -245,7 +245,7 @@ REASONS: dict[str, str] = {
     Reason.REJOIN: "the node must leave and rejoin the cluster, because missing links cannot be added individually",
     Reason.REPAIR: "a fault or an interrupted change needs a repair that the cluster does not make by itself",
     Reason.SPLIT: "the node is in another cluster, and joining would delete its data",
-    Reason.SUPERSEDED: "another copy of the project has a newer node list",
+    Reason.SUPERSEDED: "another copy of the project has a different node list",
     Reason.TERMINATING: "the node is stopping",
     Reason.TOO_FEW_DESIRED: "the source lists at most half of the voting members, so it may describe another cluster",
     Reason.UNAUTHORITATIVE: "this discovery strategy can miss running nodes, so an unlisted node may still exist",

@@ -101,7 +101,7 @@ def supervise_loop(
         if due >= end or is_interrupted():
             return result
         # These options apply only to what was pending or held at the start.
-        earlier, params = result, {**params, "memory_settle": False, "clear_holds": False, "make_current": False}
+        earlier, params = result, {**params, "memory_settle": False, "clear_holds": False}
 
 
 def _merge_results(earlier: CommandResult | None, result: CommandResult) -> CommandResult:

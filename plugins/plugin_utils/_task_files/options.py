@@ -26,7 +26,7 @@ OPTIONS_OF_TOPOLOGY = (
     *("cluster_file", "config", "driver_override", "extra_sources", "facts", "fail_on", "full", "max_rounds", "memory"),
     *("paused_until", "policy", "policy_override", "strategy", "watch"),
 )
-OPTIONS_OF_CHANGES = ("clear_holds", "hook_id", "make_current", "queue_events", "remove")
+OPTIONS_OF_CHANGES = ("clear_holds", "hook_id", "queue_events", "remove")
 """The further options of a run that does not only read."""
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "check_mode": {"type": "bool", "default": False},
@@ -38,7 +38,6 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "hook_id": {"type": "str", "default": ""},
     "inspect": {"type": "bool", "default": False},
     "learned": {"type": "list", "default": []},
-    "make_current": {"type": "bool", "default": False},
     "max_rounds": {"type": "int", "default": 5},
     "memory": {"type": "str"},
     "paused_until": {"type": "str"},

@@ -49,7 +49,6 @@ def next_step(
     full: bool = False,
     inspect: bool = False,
     clear_holds: bool = False,
-    make_current: bool = False,
     queue_events: bool | None = None,
     hook_id: str = "",
     cluster_file: str | None = None,
@@ -73,7 +72,7 @@ def next_step(
     check_max_rounds(max_rounds)
     replay = Replay(learned)
     state = replay.open_state(topology, memory, not (inspect or check_mode), cluster_file)
-    state.store.skips_writes, state.copies.makes_current = check_mode and not inspect, make_current
+    state.store.skips_writes = check_mode and not inspect
     state.events.has_hook, state.events.hook_id = queue_events, hook_id
     state.events.mask_secrets = lambda value: mask(value, ())
     if clear_holds:

@@ -19,7 +19,7 @@ OPTIONS_OF_GROUP = frozenset(
     {
         *TOPOLOGY_SPEC,
         *("attempt", "clear_holds", "driver_override", "duration", "events_file", "expires_after", "fail_on", "for"),
-        *("force", "full", "interval", "leader_first", "lock_timeout", "make_current", "max_rounds", "memory_settle"),
+        *("force", "full", "interval", "leader_first", "lock_timeout", "max_rounds", "memory_settle"),
         *("node", "policy_override", "remove", "src", "state", "take_over", "unit", "wait_timeout", "watch", "why"),
         *("expect_restart", "will_return"),
     }

@@ -18,8 +18,7 @@ from ...module_utils._model.suggestions import did_you_mean
 
 REMOVE = "converge_remove"
 RUN_VARIABLES = {
-    option: f"converge_{option}"
-    for option in ("remove", "policy_override", "driver_override", "clear_holds", "make_current")
+    option: f"converge_{option}" for option in ("remove", "policy_override", "driver_override", "clear_holds")
 }
 """The variable for each module option that a cluster file cannot set."""
 _STRUCTURED_TEXT = re.compile(r"""\s*(\[\s*["']|\{|[\w.-]+:\s)""")

@@ -137,9 +137,6 @@ argument_specs:
       converge_clear_holds:
         description: Ends all holds before the run, so that it may repeat the steps that did harm.
         type: bool
-      converge_make_current:
-        description: Makes this copy's node list the current one, even if another copy of the project has a newer list.
-        type: bool
       converge_driver_override:
         description: Keys of O(topology_driver_config) to change for this run. See
           O(selfheal.cluster.membership#module:driver_override).

@@ -9,12 +9,9 @@ import socket
 from ..._io.awx_job import current_awx_job
 from ..rules.readings import ProjectCopy
 from ..storage.jobs import SCHEDULE_VARIABLE
-from .revisions import find_installed_revision
 
 ORIGIN_VARIABLE = "SELFHEAL_CLUSTER_INSTALLED_FROM"
-"""The role ``schedule`` sets this to a digest of the checkout, so that a colleague's installation is another copy."""
-_HAS_TRIAL_VARIABLE = "SELFHEAL_CLUSTER_HAS_TRIAL"
-"""The role ``schedule`` sets this if its installations run a trial."""
+"""The role ``schedule`` sets this to a digest of the checkout from which it installs the schedule."""
 POD_VARIABLE = "SELFHEAL_CLUSTER_POD_NAME"
 
 
@@ -23,14 +20,13 @@ def identify_copy(cluster_file: str | None, is_scheduled: bool, loops: bool = Fa
     variables, path = os.environ, cluster_file or os.getcwd()
     if job := current_awx_job():
         key = f"awx {variables.get('INVENTORY_ID')} {path}"
-        return ProjectCopy(key, job.name, is_scheduled, key, key)
+        return ProjectCopy(key, job.name, is_scheduled, key, key, loops)
     machine = "a pod" if variables.get("KUBERNETES_SERVICE_HOST") else socket.gethostname()
     if name := variables.get(SCHEDULE_VARIABLE):
         label = f"the schedule {name!r} on {machine}"
-        origin, owner = variables.get(ORIGIN_VARIABLE), f"{label} {variables.get('SELFHEAL_CLUSTER_POD_NAMESPACE', '')}"
-        copy = ProjectCopy(f"{label} {origin}", label, is_scheduled, owner.strip(), f"{origin} {path}")
+        key = f"{label} {variables.get('SELFHEAL_CLUSTER_POD_NAMESPACE', '')}".strip()
         pod = variables.get(POD_VARIABLE, "") if loops else ""
-        return copy._replace(revision=find_installed_revision(), has_trial=_HAS_TRIAL_VARIABLE in variables, pod=pod)
+        return ProjectCopy(key, label, is_scheduled, key, f"{variables.get(ORIGIN_VARIABLE)} {path}", loops, pod)
     # A loop keeps the options with which it started, whatever happens to its checkout.
     label = f"{'the loop of ' if loops else ''}{path} on {machine}"
-    return ProjectCopy(label, label, is_scheduled, f"{path} on {machine}", checkout="" if loops else cluster_file or "")
+    return ProjectCopy(label, label, is_scheduled, f"{path} on {machine}", is_loop=loops)

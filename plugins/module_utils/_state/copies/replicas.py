@@ -6,9 +6,8 @@
 from collections.abc import Sequence
 
 from ..._model.names import abbreviate_names
-from ..._planner.gates import Superseded
 from ..._planner.node_lists import name_in_entry
-from ..rules.lists import find_rivals, longest_gap
+from ..rules.pods import find_rivals, longest_gap
 from ..rules.readings import ProjectCopy
 from ..storage.records import Report
 from ..storage.schema import State
@@ -23,7 +22,7 @@ class Replicas:
     """This pod's entry in the state, and the entries of the schedule's other pods. Other runs have no entry."""
 
     def __init__(self, store: StateStore, copy: ProjectCopy) -> None:
-        self._store, self._pod, self._owner = store, copy.pod, copy.key
+        self._store, self._pod, self._owner, self._copy = store, copy.pod, copy.key, copy
 
     @property
     def has_peers(self) -> bool:
@@ -39,29 +38,33 @@ class Replicas:
         return [pod for pod, one in self._store.state.replicas.items() if one.owner == self._owner]
 
     def leave(self) -> None:
-        """Remove the entry of a pod that is stopping, so that the next revision need not wait for it to expire."""
+        """Remove the entry of a pod that is stopping, or store that a loop which no schedule restarts has ended."""
+        ended = self._copy.label if self._copy.is_loop and not self._copy.is_schedule else None
 
         def remove_entry(state: State) -> None:
             state.replicas.pop(self._pod, None)
+            state.node_lists = [
+                one._replace(is_scheduled=False) if one.by == ended else one for one in state.node_lists
+            ]
 
-        if self._pod in self._store.state.replicas:
+        if ended or self._pod in self._store.state.replicas:
             self._store.update(remove_entry)
 
-    def find_disagreement(self) -> Superseded | None:
-        """Return what no run may do while two revisions run. A node that no earlier list had may join."""
+    def find_disagreement(self) -> tuple[str, set[str]]:
+        """Return why no member is removed while two revisions run, and the disputed nodes that are not new."""
         state = self._store.state
         rivals = find_rivals(state)
         if not rivals:
-            return None
+            return "", set()
         lists = [one.entries for one in rivals.values()]
         disputed = frozenset.union(*lists) - frozenset.intersection(*lists)
         earlier = frozenset().union(*(one.names for one in state.node_lists))
-        dropped = frozenset(name_in_entry(one) for one in disputed if one in earlier or one in state.left)
+        gone = {*state.left, *state.removed}
         detail = (
             f"the schedule's pods {abbreviate_names(rivals)} have different node lists. This clears when they have "
             f"the same files, or within {self._lifetime(state) / 60:.0f} minutes if one of them is lost"
         )
-        return Superseded(dropped, "", detail)
+        return detail, {name for one in disputed if (name := name_in_entry(one)) in gone or one in earlier}
 
     def claim_reports(self, keys: Sequence[str]) -> Sequence[bool]:
         """Return for each event whether this pod is the first to see it. A pod sees each occurrence only once."""

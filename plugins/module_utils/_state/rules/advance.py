@@ -14,18 +14,18 @@ discoveries out of order, and count the same seconds of an absence twice.
 from collections.abc import Callable, Sequence
 
 from ..storage.schema import State
-from . import claims, cluster, forgetting, lists, nodes, runs, timers
+from . import claims, cluster, forgetting, list_owners, lists, nodes, pods, runs, timers
 from .readings import ClusterReading, SourceReading, Stage
 
 type Rule[Reading] = Callable[[State, Reading], State]
 
 _AFTER_DISCOVERY: Sequence[Rule[SourceReading]] = (
     nodes.record_unlisted,  # before the poll replaces the claims, which show what was listed
-    lists.record_pod,
+    pods.record_pod,
     runs.record_run,
     nodes.restart_timers_of_returned_pods,
-    timers.record_poll,  # before the list is stored, so that both rules compare it with the same lists
     lists.record_list,
+    timers.record_poll,
 )
 _AFTER_OBSERVATION: Sequence[Rule[ClusterReading]] = (
     claims.record_answer,
@@ -36,9 +36,10 @@ _AFTER_OBSERVATION: Sequence[Rule[ClusterReading]] = (
     timers.record_members,
     timers.record_lag,
     nodes.record_listed_before_edit,
+    nodes.record_source_kinds,
     nodes.record_unknown_to_schedule,
     nodes.record_aliases,
-    lists.record_list_owner,
+    list_owners.record_list_owner,
     nodes.record_processes,
     cluster.record_fork,
     forgetting.forget_nodes,

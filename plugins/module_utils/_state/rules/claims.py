@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules for the nodes that a topology claims, which other topologies must not prune."""
 
+from collections.abc import Set
 from dataclasses import replace
 
 from ..._model.policy import SECONDS_PER_DAY
@@ -19,15 +20,16 @@ def record_answer(state: State, reading: ClusterReading) -> State:
     return replace(state, never_read=False) if reading.observation.peer_lists else state
 
 
-def with_claims(state: State, reading: SourceReading, gap: float | None) -> State:
+def with_claims(state: State, reading: SourceReading, gap: float | None, kept: Set[str] = frozenset()) -> State:
     """Claim each listed node, and each earlier one until it has been absent long enough to be pruned.
 
     :param gap: the seconds since the previous poll, or None if the discovery is too unreliable to show an absence.
+    :param kept: unlisted nodes that stay claimed.
     """
     discovery, policy = reading.discovery, reading.run.policy
     lists_all = discovery.authoritative or policy.prune_unauthoritative
     period = policy.absent_for_live if lists_all and not reading.lacks_cross_check else SECONDS_PER_DAY
-    kept = discovery.still_running | state.names_in_maintenance(reading.now.wall)
+    kept = kept | discovery.still_running | state.names_in_maintenance(reading.now.wall)
     listed = {name: state.nodes.get(name) for name in kept}
     listed.update((node.name, node.address) for node in discovery.nodes)
     unlisted = {name: state.unlisted.get(name, AbsenceCount()) for name in state.nodes if name not in listed}

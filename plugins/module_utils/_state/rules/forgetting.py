@@ -8,8 +8,9 @@ from collections.abc import Set
 from ..._model.policy import PRUNE_WINDOW, SECONDS_PER_DAY
 from ..storage.known_nodes import KnownNode
 from ..storage.schema import State
-from .lists import find_rivals, is_superseded
+from .lists import find_removed
 from .nodes import is_back, with_records
+from .pods import find_rivals
 from .readings import ClusterReading
 
 _RETENTION = 7 * SECONDS_PER_DAY
@@ -20,13 +21,15 @@ def forget_nodes(state: State, reading: ClusterReading) -> State:
     """Forget each node that is no longer a member, because another node may get its name and its address.
 
     A mesh's node may still run or return, so its process and its eviction are kept until the process has ended.
+    A disconnected node that restarts and returns is no guest.
     """
     known, observation, table = state.known_nodes, reading.observation, reading.observation.member_table
     # A lone node without data lists no old member.
     knows_members = reading.has_listed_node_answered and (not table or table.established)
     members = observation.members.union(entry.id for entry in (table.entries if table else ()))
+    members = members.union(known.get(key).listed_as for key in members)
     changed = {
-        key: KnownNode(process=one.process, eviction=one.eviction)
+        key: KnownNode(was_listed=one.was_listed and bool(one.eviction), process=one.process, eviction=one.eviction)
         for key, one in known.records.items()
         if knows_members and key not in members
     }
@@ -44,8 +47,8 @@ def _find_ended_evictions(state: State, reading: ClusterReading) -> Set[str]:
     if not (evictions and observation.views):
         return frozenset()
     held = (hold.nodes for hold in state.holds if hold.until is None or hold.until > now)
-    wanted = reading.discovery.names.difference(*held)
-    if is_superseded(state, reading.own_list) or find_rivals(state):
+    wanted = reading.discovery.names.difference(*held, find_removed(state, reading.own_list, reading.discovery))
+    if find_rivals(state):
         wanted = wanted.difference(*observation.peer_lists.values())  # an old list excuses no node that is back
     # Without an incarnation, only a quick return shows that the node has not restarted.
     return {

@@ -8,13 +8,14 @@ each of them, the other's nodes would look like the old side of a blue/green dep
 """
 
 from collections.abc import Iterable, Mapping, Set
+from dataclasses import replace
 from typing import NamedTuple
 
-from ..._model.nodes import Discovery
+from ..._model.nodes import COMPLETE, Discovery
 from ..._planner.node_lists import list_entry, name_in_entry
 from ..storage.records import ListOwner
 from ..storage.schema import State
-from .readings import OwnList
+from .readings import ClusterReading, OwnList
 
 _KEPT_OWNERS = 16
 """The limit for the copies of one cluster. A CI system may use a new checkout for each run."""
@@ -30,7 +31,21 @@ class ForeignNodes(NamedTuple):
     shared: Set[str]
 
 
-def with_list_of_copy(state: State, own_list: OwnList, discovery: Discovery) -> dict[str, ListOwner]:
+def record_list_owner(state: State, reading: ClusterReading) -> State:
+    if not shows_processes(state, reading):
+        return state
+    return replace(state, list_owners=_with_list_of_copy(state, reading.own_list, reading.discovery))
+
+
+def shows_processes(state: State, reading: ClusterReading) -> bool:
+    """Return True if the reading shows which processes of a mesh the source lists."""
+    discovery, observation = reading.discovery, reading.observation
+    if reading.run.is_read_only or not reading.rules.is_mesh or discovery.status != COMPLETE:
+        return False
+    return bool(observation.incarnations or (state.known_nodes.processes and not discovery.nodes))
+
+
+def _with_list_of_copy(state: State, own_list: OwnList, discovery: Discovery) -> dict[str, ListOwner]:
     """Return the stored owners after a run of this copy. An owner is forgotten when all its nodes have stopped."""
     copy, entries, owners = own_list.copy, _list_entries(discovery), dict(state.list_owners)
     last = owners.get(copy.owner, ListOwner("", "", "", frozenset(), frozenset()))
@@ -60,7 +75,7 @@ def find_foreign_nodes(state: State, own_list: OwnList, discovery: Discovery) ->
     )
     for key, one in (*state.list_owners.items(), *_infer_owners(state, own_list)):
         # A laptop and a pod reach one server by different addresses. A common node shows that it is the same server.
-        has_same_answers = one.source_id.startswith(own_list.given.copy) and one.names & listed_here
+        has_same_answers = one.source_id.startswith(own_list.source_id.partition(" ")[0]) and one.names & listed_here
         if key == own_list.copy.owner or one.source_id == own_list.source_id or has_same_answers:
             own |= one.names
         elif entries.isdisjoint(one.entries):
@@ -72,7 +87,7 @@ def _infer_owners(state: State, own_list: OwnList) -> Iterable[tuple[str, ListOw
     """Yield the owners of the nodes that only a release which stores no owners has listed."""
     known = frozenset().union(*(one.names for one in state.list_owners.values()))
     for one in state.node_lists:
-        if set(one.copies) - {own_list.given.copy}:
+        if one.copies and not own_list.is_among(one.copies):
             yield one.by, ListOwner(one.by, "", "", one.names, frozenset(map(name_in_entry, one.names)) - known)
 
 

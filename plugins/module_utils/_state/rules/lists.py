@@ -1,107 +1,98 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules for the node lists of the project's copies, and of a schedule's pods."""
+"""The rule that stores the node list of each copy of the project, and the questions that those lists answer.
 
+The lists have no order, because no run can know which is newest. A schedule has nobody to ask, so it removes only the
+members that its own list has had, and does not undo the removals of another list.
+"""
+
+from collections.abc import Iterable, Set
 from dataclasses import replace
 
-from ..._model.nodes import COMPLETE, FAILED
-from ..._model.observation import Observation
-from ..._model.revision import REFUSED
-from ..._planner.list_order import find_missed_changes
-from ..._planner.node_lists import MissedChanges, NodeList, with_awaited_nodes, with_commit, with_list_of_run
-from ..storage.records import Replica
+from ..._model.nodes import Discovery
+from ..._model.policy import SECONDS_PER_DAY
+from ..._planner.node_lists import are_related, name_in_entry
+from ..storage.records import NodeList, Removal
 from ..storage.schema import State
-from .list_owners import with_list_of_copy
-from .readings import ClusterReading, OwnList, SourceReading
+from .pods import is_disputed
+from .readings import OwnList, SourceReading
 
-NOT_OBSERVED = Observation({})
-_SLOW_ROUND = 60.0
-"""Seconds by which a round or a renewal may delay a pod's next round."""
-
-
-def record_pod(state: State, reading: SourceReading) -> State:
-    """Store the list of this run's pod, and drop the pods that have stopped renewing theirs."""
-    own_list, copy, now = reading.own_list, reading.own_list.copy, reading.now.wall
-    replicas, own = {pod: one for pod, one in state.replicas.items() if one.until > now}, state.replicas.get(copy.pod)
-    if copy.pod and reading.discovery.status != FAILED:
-        own = Replica(copy.key, own_list.pod_revision, own_list.given.names, now)
-    if own and own_list.is_stored:
-        replicas[copy.pod] = own._replace(until=now + reading.run.write_delay + longest_gap(state))
-    return replace(state, replicas=replicas)
+_KEPT_LISTS = 16
+"""A CI system may use a new checkout for each run."""
+_RENEWAL = 3600.0
+"""Seconds after which a schedule stores its unchanged list again, to show that it still runs."""
 
 
 def record_list(state: State, reading: SourceReading) -> State:
-    """Store a whole list. It becomes the newest unless its copy has missed a change."""
-    own, given = reading.own_list, reading.own_list.given
-    if not (own.is_stored and given.is_whole) or is_disputed(state, own):
+    own = reading.own_list
+    return with_list(state, own, reading.now.wall) if own.is_stored and not is_disputed(state, own) else state
+
+
+def with_list(state: State, own: OwnList, now: float) -> State:
+    """Return the state with a run's list in place of its copy's last list, if the run's list is whole."""
+    replaced = [one for one in state.node_lists if own.replaces(one)]
+    last = replaced[-1] if replaced else NodeList(own.entries)
+    if not own.copy.is_unattended or own.is_whole:
+        wanted = _select_removed(state, own.entries - last.names if own.copy.is_unattended else own.entries)
+        state = replace(state, removed={name: one for name, one in state.removed.items() if name not in wanted})
+    new = NodeList(own.entries, own.copy.label, now, own.ids, own.copy.is_unattended or last.is_scheduled)
+    is_due = own.copy.is_unattended and now - last.at > _RENEWAL
+    if not own.is_whole or (new._replace(by=last.by, at=last.at) == last and not is_due):
         return state
-    new = NodeList(given.names, own.copy.label, reading.now.wall, (given.copy,), given.is_schedule)
-    missed, is_written = find_missed(state, own), any(own.are_written)
-    if missed and missed.awaited:
-        return replace(state, node_lists=with_awaited_nodes(state.node_lists, new, missed, is_written))
-    lists = with_list_of_run(state.node_lists, new, not missed, is_written)
-    if not missed and given.revision and given.revision != REFUSED:
-        lists = with_commit(lists, given.names, given.revision, given.is_schedule)
-    if not missed and given.twins:
-        lists = with_list_of_run(lists, new._replace(copies=(given.twins,)), True, True)
-    return replace(state, node_lists=lists)
+    others = [one for one in state.node_lists if one not in replaced]
+    replaced += sorted(others, key=lambda one: (_is_in_use(state, one, now), one.at))[: -_KEPT_LISTS + 1]
+    known = state.known_nodes
+    for one in replaced:
+        dropped = {name: known.get(name) for name in map(name_in_entry, one.names - own.entries)}
+        known = known.with_records(
+            {name: node._replace(dropped_by=node.dropped_by.union(one.copies)) for name, node in dropped.items()}
+        )
+    return replace(state, node_lists=[*(one for one in others if one not in replaced), new], known_nodes=known)
 
 
-def record_list_owner(state: State, reading: ClusterReading) -> State:
-    if not shows_processes(state, reading):
-        return state
-    return replace(state, list_owners=with_list_of_copy(state, reading.own_list, reading.discovery))
+def select_own(state: State, own: OwnList, names: Iterable[str]) -> set[str]:
+    """Return the unlisted nodes that this run's list has had: in an earlier run of its copy, or with the same query."""
+    same = (one.names - own.entries for one in state.node_lists if own.is_among(one.copies))
+    listed = set(map(name_in_entry, frozenset().union(*same)))
+    return {name for name in names if name in listed or own.is_among(state.known_nodes.get(name).dropped_by)}
 
 
-def shows_processes(state: State, reading: ClusterReading) -> bool:
-    """Return True if the reading shows which processes of a mesh the source lists."""
-    discovery, observation = reading.discovery, reading.observation
-    if reading.run.is_read_only or not reading.rules.is_mesh or discovery.status != COMPLETE:
-        return False
-    return bool(observation.incarnations or (state.known_nodes.processes and not discovery.nodes))
+def find_in_other_lists(state: State, own: OwnList, names: Set[str]) -> dict[str, str]:
+    """Return the unlisted nodes that only other lists have had, each with such a list's copy in words."""
+    names = names - select_own(state, own, names)
+    found = {name: "another copy of the project" for name in names if state.known_nodes.get(name).dropped_by}
+    for one in state.node_lists if names else ():
+        found.update((name, one.by) for name in map(name_in_entry, one.names - own.entries) if name in names)
+    return found
 
 
-def find_missed(state: State, own: OwnList, observation: Observation = NOT_OBSERVED) -> MissedChanges | None:
-    """Return the changes of other copies that the list lacks."""
-    given = own.given
-    if not state.node_lists or (own.overrides and given.is_whole):
-        return None
-    if state.node_lists[-1].names == given.names:
-        given = given._replace(revision=None)
-    members = list_member_names(state, observation)
-    if given.is_live or not members:
-        members = members.union(observation.members, state.members, state.known_nodes.source_names.values())
-    return find_missed_changes(state.node_lists, given, members)
+def select_wanted_elsewhere(state: State, own: OwnList, names: Set[str]) -> set[str]:
+    """Return the unlisted nodes that another list has, and that no list has dropped. This list may just lack them."""
+    return {name for name in find_in_other_lists(state, own, names) if not state.known_nodes.get(name).dropped_by}
 
 
-def is_superseded(state: State, own: OwnList) -> bool:
-    missed = find_missed(state, own)
-    return bool(missed and missed.is_behind)
+def find_removed(state: State, own: OwnList, discovery: Discovery) -> dict[str, Removal]:
+    """Return the nodes that a run has removed, and that this run must not add because its written list may be old."""
+    generated = (one.names for one in discovery.parts if one.is_generated)
+    names = _select_removed(state, own.entries).difference(*generated) if own.copy.is_unattended else ()
+    return {name: state.removed[name] for name in names}
 
 
-def is_disputed(state: State, own: OwnList) -> bool:
-    """Return True if a pod of another revision of this pod's schedule has another list."""
-    return own.copy.pod in find_rivals(state)
+def find_other_schedules(state: State, own: OwnList, now: float) -> list[NodeList]:
+    """Return the lists of the schedules that still run, and that list other nodes of this cluster than this run."""
+    return [
+        one
+        for one in state.node_lists
+        if _is_in_use(state, one, now) and not (own.replaces(one) or own.query in one.copies)
+        if one.names != own.entries and are_related(one.names, own.entries)
+    ]
 
 
-def list_member_names(state: State, observation: Observation) -> frozenset[str]:
-    """Return the members by all their names. A responding node that the member table lacks is left out."""
-    table = observation.member_table
-    members = observation.members.difference(table.missing if table else ())
-    return members.union(observation.name_in_source(one, state.known_nodes.source_names) for one in members)
+def _is_in_use(state: State, stored: NodeList, now: float) -> bool:
+    return stored.is_scheduled and now - stored.at < SECONDS_PER_DAY + max(state.schedule_gaps or (), default=0.0)
 
 
-def find_rivals(state: State) -> dict[str, Replica]:
-    """Return the pods whose list differs from the list of another revision of their schedule."""
-    return {
-        pod: one
-        for pod, one in state.replicas.items()
-        for other in state.replicas.values()
-        if one.owner == other.owner and one.revision != other.revision and one.entries != other.entries
-    }
-
-
-def longest_gap(state: State) -> float:
-    """Return the seconds within which each pod has its next round."""
-    return max(state.schedule_gaps or (), default=_SLOW_ROUND) + _SLOW_ROUND
+def _select_removed(state: State, entries: Set[str]) -> set[str]:
+    named = ((name_in_entry(one), one) for one in entries) if state.removed else ()
+    return {name for name, entry in named if name in state.removed and entry != state.removed[name].successor}

@@ -10,18 +10,18 @@ from ..._model.graph import find_connected_groups
 from ..._model.member_table import RUNS
 from ..._model.nodes import Discovery, Node, pod_of_node
 from ..._model.observation import Observation
-from ..._planner.node_lists import name_in_entry
 from ..._planner.protection import update_aliases
 from ..._planner.prune import prune_candidates
 from ..storage.known_nodes import KnownNode
 from ..storage.records import Eviction, MemberProcess
 from ..storage.schema import State
-from .list_owners import find_foreign_nodes
-from .lists import is_superseded, shows_processes
-from .readings import ClusterReading, SourceReading
+from .list_owners import find_foreign_nodes, shows_processes
+from .lists import select_own
+from .readings import ClusterReading, OwnList, SourceReading
 from .timers import without_absences
 
 _POD = "pod "
+_WRITTEN, _GENERATED = "written", "generated"
 
 
 def with_records(state: State, changed: Mapping[str, KnownNode]) -> State:
@@ -31,10 +31,7 @@ def with_records(state: State, changed: Mapping[str, KnownNode]) -> State:
 def record_unlisted(state: State, reading: SourceReading) -> State:
     """Record the nodes that the last discovery has listed and this one omits. They are no guests."""
     known, listed = state.known_nodes, reading.discovery.names
-    current = state.nodes.keys() - state.unlisted.keys()
-    omitted = current - listed
-    if listed - current and is_superseded(state, reading.own_list):
-        omitted |= listed - current  # such a list makes no claims, but its run reconnects the nodes that only it has
+    omitted = state.nodes.keys() - state.unlisted.keys() - listed
     names = omitted | listed.intersection(known.records)
     return with_records(state, {name: known.get(name)._replace(was_listed=name in omitted) for name in names})
 
@@ -170,12 +167,27 @@ def _find_joined_nodes(discovery: Discovery, observation: Observation) -> Set[st
     return next((island for island in islands if 2 * len(island & listed) > len(listed)), frozenset())
 
 
+def record_source_kinds(state: State, reading: ClusterReading) -> State:
+    """Record which members of a mesh a written list has had, if the topology has generated sources too."""
+    listings, known = reading.discovery.listings, state.known_nodes
+    if not reading.rules.is_mesh or len({one.is_generated for one in listings}) < 2:
+        return state
+    members = reading.discovery.names & reading.observation.members
+    kinds = {name: known.get(name).source_kind or _GENERATED for name in members}
+    kinds.update((name, _WRITTEN) for one in listings if not one.is_generated for name in one.names & members)
+    return with_records(state, {name: known.get(name)._replace(source_kind=kind) for name, kind in kinds.items()})
+
+
+def find_only_generated(state: State) -> frozenset[str]:
+    return frozenset(name for name, one in state.known_nodes.records.items() if one.source_kind == _GENERATED)
+
+
 def record_unknown_to_schedule(state: State, reading: ClusterReading) -> State:
     """Record the members that a schedule's frozen list may simply not know, so that they also stay while down."""
     discovery, observation, known = reading.discovery, reading.observation, state.known_nodes
-    if not (reading.own_list.copy.is_schedule and observation.members):
+    if not (reading.own_list.copy.is_unattended and observation.members):
         return state
-    found = find_unknown_to_schedule(state, discovery, observation, reading.own_list.are_written)
+    found = find_unknown_to_schedule(state, discovery, observation, reading.own_list)
     candidates = prune_candidates(discovery, observation, reading.run.policy) if found else ()
     keys = frozenset(map(observation.member_key, found.intersection(candidates)))
     stored = {key for key, one in known.records.items() if one.is_unknown_to_schedule}
@@ -184,31 +196,17 @@ def record_unknown_to_schedule(state: State, reading: ClusterReading) -> State:
 
 
 def find_unknown_to_schedule(
-    state: State, discovery: Discovery, observation: Observation, are_written: Sequence[bool]
+    state: State, discovery: Discovery, observation: Observation, own: OwnList
 ) -> frozenset[str]:
-    """Return the unlisted members that a schedule has seen running, and that no recent list had."""
+    """Return the unlisted members that a schedule has seen running, and that its written list has never had."""
     listed_as = {
         name: observation.name_in_source(name, state.known_nodes.source_names)
         for name in observation.members - discovery.names
         if name in observation.responding_or_linked_nodes
         or state.known_nodes.get(observation.member_key(name)).is_unknown_to_schedule
     }
-    unknown = select_never_listed(frozenset(listed_as.values()), discovery, state, are_written)
-    return frozenset(name for name, in_source in listed_as.items() if in_source in unknown)
-
-
-def select_never_listed(
-    names: frozenset[str], discovery: Discovery, state: State, are_written: Sequence[bool]
-) -> frozenset[str]:
-    """Return the nodes that no recent list had, and that may belong to a source which only an edit changes."""
-    if not (names and any(are_written)):
-        return frozenset()
-    names = names.difference(*(map(name_in_entry, one.names) for one in state.node_lists if not one.is_unapplied))
-    if not discovery.listings:
-        return frozenset() if discovery.is_generated else names
-    sources = zip(are_written, discovery.listings, strict=False)
-    frozen = {one for is_written, one in sources if is_written and not one.is_generated}
-    return frozenset(name for name in names if frozen.intersection(discovery.possible_sources(name)))
+    had = select_own(state, own, listed_as.values())
+    return frozenset(name for name, one in listed_as.items() if one not in had and discovery.may_be_written(one))
 
 
 def record_aliases(state: State, reading: ClusterReading) -> State:

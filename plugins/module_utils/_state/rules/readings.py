@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The inputs of ``advance``: what a run has read, and what the rules must know about the run."""
 
-from collections.abc import Mapping, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass
 from enum import Enum, auto
 from typing import NamedTuple
@@ -11,19 +11,16 @@ from typing import NamedTuple
 from ..._model.nodes import Discovery, DnsAnswerMetadata
 from ..._model.observation import Observation
 from ..._model.policy import Policy
-from ..._model.revision import Revision
-from ..._planner.list_order import GivenList
 from ..._rules.base import Rules
 from ..storage.clock import ClockReading
+from ..storage.records import ANY_SCHEDULE, NodeList
 
 
 class ProjectCopy(NamedTuple):
     """The copy of the project that a run uses: what distinguishes it from other copies, and its name in messages.
 
-    ``owner``: like ``key``, but the same for all installations of a schedule, and for a checkout and its loop.
+    ``key``: the same for all installations of a schedule. ``owner``: also the same for a checkout and its loop.
     ``installation``: for a schedule, the checkout and the cluster file from which it was installed.
-    ``checkout``: the cluster file, if git may know its revision. ``revision``: for a schedule, the installed revision.
-    ``has_trial``: whether the schedule's installation can make its list current, or ask the user to confirm that.
     ``pod``: for a schedule's loop in Kubernetes, the name of its pod.
     """
 
@@ -32,28 +29,44 @@ class ProjectCopy(NamedTuple):
     is_schedule: bool = False
     owner: str = ""
     installation: str = ""
-    checkout: str = ""
-    revision: Revision | None = None
-    has_trial: bool = False
+    is_loop: bool = False
     pod: str = ""
+
+    @property
+    def is_unattended(self) -> bool:
+        return self.is_schedule or self.is_loop
 
 
 class OwnList(NamedTuple):
     """A discovery as the list of one copy of the project.
 
-    ``are_written``: for each source, whether the project's files may hold its nodes.
-    ``source_id``: ``given.copy``, followed by an ID that copies share only if they query the same servers.
+    ``entries``: see ``list_entry``. ``key``: the ID under which the list is stored.
+    ``query``: the ID of the runs whose lists differ only because a live source has changed its answer.
+    ``is_whole``: whether the discovery is complete, and not unexpectedly empty.
+    ``source_id``: an ID of the list, followed by an ID that copies share only if they query the same servers.
     ``pod_revision``: equal for the pods whose lists differ only because they read their sources at different times.
-    ``is_stored``: whether the run stores the list. ``overrides``: whether it becomes the newest, even if superseded.
+    ``is_stored``: whether the run stores the list.
     """
 
     copy: ProjectCopy
-    given: GivenList
-    are_written: Sequence[bool] = (False,)
+    entries: frozenset[str]
+    key: str
+    query: str
+    is_whole: bool = True
     source_id: str = ""
     pod_revision: str = ""
     is_stored: bool = True
-    overrides: bool = False
+
+    @property
+    def ids(self) -> tuple[str, ...]:
+        return self.key, self.query
+
+    def replaces(self, stored: NodeList) -> bool:
+        """Return True if the stored list is this copy's last list."""
+        return stored.copies[:1] == (self.key,) or (self.copy.is_schedule and stored.copies[:1] == (ANY_SCHEDULE,))
+
+    def is_among(self, ids: Iterable[str]) -> bool:
+        return not {*self.ids, *[ANY_SCHEDULE] * self.copy.is_schedule}.isdisjoint(ids)
 
 
 @dataclass(frozen=True)

@@ -12,7 +12,8 @@ from ..._planner.absence import AbsenceCounter
 from ..._planner.evidence import CachedDnsAnswerDetector
 from ..storage.schema import State
 from .claims import with_claims
-from .lists import is_disputed, is_superseded
+from .lists import find_other_schedules, find_removed, select_wanted_elsewhere
+from .pods import is_disputed
 from .readings import ClusterReading, SourceReading
 
 _CLOCK_TOLERANCE = 2.0
@@ -20,21 +21,26 @@ _CLOCK_TOLERANCE = 2.0
 
 def record_poll(state: State, reading: SourceReading) -> State:
     """Add a discovery to the poll history if it is reliable, and update the claims."""
-    discovery, now = reading.discovery, reading.now.seconds
-    if is_disputed(state, reading.own_list):
+    discovery, own, now = reading.discovery, reading.own_list, reading.now.seconds
+    if is_disputed(state, own):
         return with_claims(state.without_timers(), reading, None)  # other topologies keep a new node
-    if is_superseded(state, reading.own_list):
-        return state  # such a list neither starts nor ends the absence of a member
-    state = replace(state, left={name: at for name, at in state.left.items() if name not in discovery.names})
+    if reading.run.is_read_only and find_other_schedules(state, own, reading.now.wall):
+        return with_claims(state, reading, None)  # a monitor with an old list would restart the schedule's delays
+    wanted = discovery.names - find_removed(state, own, discovery).keys()
+    state = replace(state, left={name: at for name, at in state.left.items() if name not in wanted})
     if discovery.status == FAILED:
         return with_claims(state, reading, None)
     gap = 0.0 if state.polls.last is None else now - state.polls.last
     counter = open_counter(state, reading.run.policy, reading.answers, reading.may_sample)
     counter.record_poll(discovery, now, reading.run.counts_time)
+    # Otherwise a single run from an old checkout would find the delay of a new member over.
+    kept = select_wanted_elsewhere(state, own, counter.polls.missing.keys()) if own.copy.is_unattended else set()
+    for name in kept:
+        counter.polls.restart_absence(name)
     is_poll = discovery.status == COMPLETE and counter.polls.last == now
     proves_absence = is_poll and not counter.build_absence_evidence(now).samples
     state = replace(state, polls=counter.polls, longest=counter.caches.longest)
-    return with_claims(state, reading, gap if proves_absence else None)
+    return with_claims(state, reading, gap if proves_absence else None, kept)
 
 
 def restart_timers_of_returned_members(state: State, reading: ClusterReading) -> State:

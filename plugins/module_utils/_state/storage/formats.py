@@ -9,11 +9,9 @@ from typing import Any
 from ..._model.harm import Baseline, Hold, StepKey
 from ..._model.member_table import DataRevision
 from ..._model.nodes import DnsAnswerMetadata
-from ..._model.revision import Commit
 from ..._model.roster import KnownMember
 from ..._model.trouble import OpenTrouble, Series, Timer, Troubles
 from ..._planner.absence import MissingMember, NodeListSnapshot, OmissionOfRunningMember, PollHistory
-from ..._planner.node_lists import NodeList
 from .codecs import (
     COUNT,
     FLAG,
@@ -42,9 +40,11 @@ from .records import (
     ListOwner,
     MaintenanceRecord,
     MemberProcess,
+    NodeList,
     Pause,
     PausedCluster,
     PendingChange,
+    Removal,
     Replica,
     Report,
     ScheduleFailure,
@@ -163,8 +163,7 @@ EVICTION = record(Eviction, TEXT, NUMBER, FLAG)
 HOLD = record(Hold, TEXT, TEXTS, optional(TEXT), TEXT, NUMBER, optional(NUMBER), COUNT, TEXTS)
 DATA_REVISION = record(DataRevision, TEXT, COUNT, FLAG)
 KNOWN_CLUSTER = record(KnownCluster, TEXT, map_of(TEXT))
-_COMMIT = record(Commit, TEXT, COUNT, FLAG)
-LIST_OF_COPY = record(NodeList, NODE_LIST, TEXT, NUMBER, TEXTS, FLAG, list_of(_COMMIT, tuple), optional(_COMMIT), FLAG)
+LIST_OF_COPY = record(NodeList, NODE_LIST, TEXT, NUMBER, TEXTS, FLAG)
 LIST_OWNER = record(ListOwner, TEXT, TEXT, TEXT, NODE_LIST, NODE_LIST)
 PAUSE = record(Pause, NUMBER, TEXT, TEXT)
 PAUSED_CLUSTER = record(PausedCluster, TEXT, TEXT, TEXT, TEXT, TEXT, map_of(optional(TEXT)))
@@ -172,6 +171,7 @@ PENDING_CHANGE = record(PendingChange, TEXT, TEXT, TEXT, TIME, TEXT, TEXT)
 PROCESS = record(
     MemberProcess, TEXT, plain(lambda address: str(address) if address else None), plain(_check_port), optional(NUMBER)
 )
+REMOVAL = record(Removal, NUMBER, TEXT, TEXT)
 REPLICA = record(Replica, TEXT, TEXT, NODE_LIST, NUMBER)
 REPORT = record(Report, TEXTS, NUMBER)
 SCHEDULE_FAILURE = record(ScheduleFailure, TIME, TEXT)

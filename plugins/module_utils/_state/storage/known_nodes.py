@@ -20,7 +20,9 @@ class KnownNode(NamedTuple):
     ``ran_on``: the pod in which a member ran. For a table's member without a pod, its listed node.
     ``address``: where the source last listed a member, if its table has only names. The incarnation is empty.
     ``was_listed``: whether the source has listed the node and now omits it.
-    ``is_unknown_to_schedule``: whether a schedule has seen the member running, although no recent list had it.
+    ``dropped_by``: the IDs of the lists that have had the node (see ``NodeList``).
+    ``source_kind``: with written and generated sources, which kind has listed a mesh's member. Written comes first.
+    ``is_unknown_to_schedule``: whether a schedule has seen the member running, although its list has never had it.
     ``process``: the process of a member of a mesh, and where the source last listed it.
     ``eviction``: when a run disconnected the running node from a mesh.
     """
@@ -29,6 +31,8 @@ class KnownNode(NamedTuple):
     ran_on: str = ""
     address: MemberProcess | None = None
     was_listed: bool = False
+    dropped_by: frozenset[str] = frozenset()
+    source_kind: str = ""
     is_unknown_to_schedule: bool = False
     process: MemberProcess | None = None
     eviction: Eviction | None = None
@@ -80,6 +84,8 @@ _KEYS = {
     "ran_on": ("ran_on", map_of(TEXT)),
     "address": ("addresses", map_of(formats.PROCESS)),
     "was_listed": ("once_listed", _FLAGS),
+    "dropped_by": ("dropped_by", map_of(TEXT_SET)),
+    "source_kind": ("source_kinds", map_of(TEXT)),
     "is_unknown_to_schedule": ("never_listed", _FLAGS),
     "process": ("processes", map_of(formats.PROCESS)),
     "eviction": ("evictions", map_of(formats.EVICTION)),

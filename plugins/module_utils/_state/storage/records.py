@@ -126,10 +126,39 @@ class Eviction(NamedTuple):
     was_fenced: bool
 
 
+ANY_SCHEDULE = "schedule"
+"""The ID of a scheduled list that release 3 has stored. That release had another ID for each installation."""
+
+
+class NodeList(NamedTuple):
+    """The last whole node list of a copy of the project.
+
+    ``names``: the entries (see ``list_entry``). ``by``: the copy in words. ``at``: when it was stored (Unix time).
+    ``copies``: the copy's ID, and then the other IDs that have this list. ``is_scheduled``: whether a schedule uses it.
+    """
+
+    names: frozenset[str]
+    by: str = ""
+    at: float = 0.0
+    copies: tuple[str, ...] = ()
+    is_scheduled: bool = False
+
+
+class Removal(NamedTuple):
+    """A run's removal of a member at the Unix time ``at``.
+
+    ``by``: the run's copy of the project in words. ``successor``: the entry that its list had under the same name.
+    """
+
+    at: float
+    by: str
+    successor: str
+
+
 class ListOwner(NamedTuple):
     """A copy of the project that has listed members of a mesh.
 
-    ``label``, ``installation``: see ``ProjectCopy``. ``source_id``: see ``ProjectCopies``.
+    ``label``, ``installation``: see ``ProjectCopy``. ``source_id``: see ``OwnList``.
     ``entries``: the copy's last list. ``names``: the nodes that it lists, or has listed and that may still run.
     """
 

@@ -18,7 +18,6 @@ from ..._model.nodes import DnsAnswerMetadata
 from ..._model.roster import KnownMember
 from ..._model.trouble import Troubles
 from ..._planner.absence import PollHistory
-from ..._planner.node_lists import NodeList
 from . import formats
 from .clock import ClockReading
 from .codecs import FLAG, TEXT, TEXT_SET, TIME, Codec, Document, check_number, list_of, map_of, optional
@@ -32,9 +31,11 @@ from .records import (
     LastVerdict,
     ListOwner,
     MaintenanceRecord,
+    NodeList,
     Pause,
     PausedCluster,
     PendingChange,
+    Removal,
     Replica,
     Report,
     ScheduleFailure,
@@ -114,7 +115,9 @@ class State:
     unlisted: dict[str, AbsenceCount] = _stored(map_of(formats.ABSENCE_COUNT), dict)
     """The claimed nodes that recent polls have omitted."""
     node_lists: list[NodeList] = _stored(list_of(formats.LIST_OF_COPY), list, merge=_prefer_stored)
-    """The recent lists of the project's copies, oldest first, with Unix times."""
+    """The last list of each copy of the project."""
+    removed: dict[str, Removal] = _stored(map_of(formats.REMOVAL), dict, merge=_keep_both)
+    """The members that runs have removed, by their names in the source, until a list asks for them again."""
 
     replicas: dict[str, Replica] = _stored(map_of(formats.REPLICA), dict)
     """The pods in which loops run, by name."""

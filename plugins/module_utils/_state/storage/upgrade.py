@@ -6,6 +6,9 @@
 from collections.abc import Mapping
 from typing import Any
 
+from ..._planner.node_lists import name_in_entry
+from .records import ANY_SCHEDULE
+
 _FIRST_KEYS = ("topology", "looks", "longest", "nodes", "members", "pruned", "left", "verdict", "pause")
 """The keys that every version has written. All later keys are optional."""
 
@@ -26,12 +29,29 @@ def upgrade(stored: Mapping[str, Any]) -> dict[str, Any]:
     upgraded["looks"] = {**polls, "missing": missing}
     if isinstance(stored["longest"], dict):
         upgraded["longest"] = []
-    upgraded["node_lists"] = [
-        [*one, *([], None, False)[max(0, len(one) - 5) :]] for one in stored.get("node_lists", ())
-    ]
+    if "dropped_by" not in stored:
+        upgraded["node_lists"], upgraded["dropped_by"] = _convert_ordered_lists(stored)
+        when = stored["saved"]["time"]
+        upgraded["removed"] = {name: [when - age, "an earlier run", ""] for name, age in stored["left"].items()}
     if len(stored.get("intent") or ()) == 4:
         upgraded["intent"] = [*stored["intent"], "", ""]
     _owner, events, attempts, holder, until, *_missed = stored.get("backlog") or ("", (), 0, "", 0.0)
     if events and attempts:
         upgraded.setdefault("hook_attempts", {events[0]["id"]: [attempts, 0.0 if holder else until]})
     return upgraded
+
+
+def _convert_ordered_lists(stored: Mapping[str, Any]) -> tuple[list[Any], dict[str, list[str]]]:
+    """Return the lists that copies use, and who has dropped each node. A list replaced all the lists before it."""
+    entries, lists = stored["looks"]["nodes"], []
+    earlier: set[int] = set()
+    dropped_by: dict[str, list[str]] = {}
+    for lacking, by, at, copies, is_scheduled, *rest in stored.get("node_lists", ()):
+        ids = [*[ANY_SCHEDULE] * is_scheduled, *copies]
+        for number in earlier.intersection(lacking):
+            dropped_by.setdefault(name_in_entry(entries[number]), []).extend(ids)
+        if rest[2:] != [True]:  # a list that had changed nothing was no list's predecessor
+            earlier |= set(range(len(entries))).difference(lacking)
+        used = stored["saved"]["time"] - stored["scheduled"] if is_scheduled and stored.get("scheduled") else at
+        lists.append([lacking, "the schedule" if is_scheduled else by, used, ids, is_scheduled])
+    return lists, dropped_by
