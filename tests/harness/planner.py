@@ -26,7 +26,12 @@ def plan(
     *,
     gates: ChangeBlockers = NO_STORED_STATE,
     guests: frozenset[str] = frozenset(),
+    written: frozenset[str] = frozenset(),
 ) -> Plan:
-    """Plan for a cluster whose members, except ``guests``, were all listed at some time."""
-    absence = replace(absence or AbsenceEvidence(), once_listed=observation.members - guests)
+    """Plan for a cluster whose members, except ``guests``, were all listed at some time.
+
+    :param written: the members that a written list has had. Only a generated source has listed the others.
+    """
+    members = observation.members
+    absence = replace(absence or AbsenceEvidence(), once_listed=members - guests, only_generated=members - written)
     return planner.plan(discovery, observation, policy, rules, earlier, recently_pruned, absence, gates=gates)

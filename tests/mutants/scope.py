@@ -39,9 +39,8 @@ _STATE_RULES = (
 )
 _PATTERNS = {
     "_config/unused_options.py": ("_config/test_unused_options.py",),
-    "_model/revision.py": ("_planner/test_node_lists.py",),
     "_planner/*.py": ("_planner/test_*.py",),
-    "_planner/list_order.py": ("_planner/test_node_lists.py",),
+    "_planner/node_lists.py": _COPIES,
     "_rules/base.py": (*_LINKS, *_VOTING, "_rules/test_rabbitmq_rules.py"),
     "_rules/declared.py": ("_rules/test_base.py",),
     "_rules/doubts.py": ("_rules/test_doubts.py", "_planner/test_stopping.py"),

@@ -21,10 +21,8 @@ from tests.harness.erlang.beam import beams, join
 from tests.harness.erlang.clusters import run_once
 
 _RUN = "the whole run, without Ansible"
-_TIMED = (
-    (topology_state, "identify_copy"),
-    *((ProjectCopies, name) for name in ("__init__", "describe_list", "find_superseded", "describe_stale_schedule")),
-)
+_METHODS = ("__init__", "describe_list", "find_restarted_timers", "find_removed", "describe_stale_schedule")
+_TIMED = ((topology_state, "identify_copy"), *((ProjectCopies, name) for name in _METHODS))
 
 
 def findings(quick: bool) -> Iterator[Finding]:

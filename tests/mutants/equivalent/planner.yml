@@ -23,11 +23,6 @@
   original: lacking = sorted(name for name in staying if staying - views[name].connected_peers - {name})
   mutated: lacking = sorted(name for name in staying if True)
   reason: The filter only saves time. Each pair is checked again below.
-- file: _planner/list_order.py
-  function: _compare_contents
-  original: index for index, one in enumerate(lists) if not own and members is None and are_related(one.names, names)
-  mutated: index for index, one in enumerate(lists) if True and members is None and are_related(one.names, names)
-  reason: The check only saves time. The related lists are read only if the copy has no list of its own.
 - file: _planner/obstacles.py
   function: explain_obstacles
   original: 'if not refused:'
@@ -50,7 +45,7 @@
   reason: The check only saves time. Without holds, each action is returned unchanged.
 - file: _planner/plan.py
   function: _plan_connects
-  original: 'if gates.holds or gates.broken_paths or gates.superseded:'
+  original: 'if gates.holds or gates.broken_paths or gates.withheld:'
   mutated: 'if True:'
   reason: The check only saves a second plan. Without these gates, no node is kept out.
 - file: _planner/prune.py

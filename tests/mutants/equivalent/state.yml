@@ -18,16 +18,6 @@
   original: 'if not (evictions and observation.views):'
   mutated: 'if not (True and observation.views):'
   reason: Without evictions, none ends. The condition saves comparing the lists.
-- file: _state/rules/lists.py
-  function: record_list
-  original: 'lists = with_list_of_run(lists, new._replace(copies=(given.twins,)), True, True)'
-  mutated: 'lists = with_list_of_run(lists, new._replace(copies=(given.twins,)), False, True)'
-  reason: The list has just become the newest.
-- file: _state/rules/lists.py
-  function: find_missed
-  original: 'if state.node_lists[-1].names == given.names:'
-  mutated: 'if False:'
-  reason: The newest list is current at any revision. A read-only run has not even read that revision.
 - file: _state/rules/nodes.py
   function: _find_joined_nodes
   original: 'if observation.is_full_mesh:'
@@ -38,38 +28,14 @@
   original: 'candidates = prune_candidates(discovery, observation, reading.run.policy) if found else ()'
   mutated: 'candidates = prune_candidates(discovery, observation, reading.run.policy) if True else ()'
   reason: An empty set stays empty. The condition saves finding the candidates.
-- file: _state/rules/nodes.py
-  function: select_never_listed
-  original: 'if not (names and any(are_written)):'
-  mutated: 'if not (True and any(are_written)):'
-  reason: Without names, the result is empty either way. The condition saves reading the lists.
-- file: _state/rules/nodes.py
-  function: select_never_listed
-  original: 'sources = zip(are_written, discovery.listings, strict=False)'
-  mutated: 'sources = zip(are_written, discovery.listings, strict=True)'
-  reason: Each source has a listing.
 - file: _state/rules/timers.py
   function: record_poll
   original: 'if discovery.status == FAILED:'
   mutated: 'if False:'
   reason: A failed discovery lists no node, so it changes no absence, and only a complete one proves any.
 - file: _state/copies/project_copies.py
-  function:
-    - ProjectCopies._name_copy_of
-    - ProjectCopies._advise_on_update
-    - _describe_difference
-  reason: Wording only. They name the other copy and the difference in a refusal.
-- file: _state/copies/project_copies.py
-  function:
-    - ProjectCopies.describe_stale_schedule
-    - ProjectCopies._describe_undone_list
-    - ProjectCopies._predict_removals
-  reason: Left out. They build the warning schedule_behind for a run by hand, which decides no step.
-- file: _state/copies/project_copies.py
-  function: ProjectCopies.record_effect
-  original: 'if is_unapplied != newest.is_unapplied:'
-  mutated: 'if True:'
-  reason: Storing the same mark changes nothing. The condition saves a write.
+  function: ProjectCopies.describe_stale_schedule
+  reason: Left out. It builds the warning schedule_behind for a run by hand, which decides no step.
 - file: _state/safeguards/aliases.py
   function: _read_hosts_of_others
   original: other = decode_state(stored.content or b"", store.clock())
@@ -142,8 +108,3 @@
   original: return now.to_unix_time(store.state.scheduled) >= max(since)
   mutated: return now.to_unix_time(store.state.scheduled) > max(since)
   reason: The two times come from different clock readings, and are never equal.
-- file: _state/rules/nodes.py
-  function: record_unlisted
-  original: 'if listed - current and is_superseded(state, reading.own_list):'
-  mutated: 'if True and is_superseded(state, reading.own_list):'
-  reason: Without such nodes, the branch adds nothing. The check saves comparing the lists.

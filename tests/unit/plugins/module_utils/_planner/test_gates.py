@@ -12,11 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import (
-    NO_STORED_STATE,
-    ChangeBlockers,
-    Superseded,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE, ChangeBlockers
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from tests.harness.planner import plan
@@ -65,7 +61,7 @@ def test_leave_and_rejoin_is_refused_for_a_node_that_was_recently_connected():
     ]
 
 
-BEHIND = Superseded(frozenset("x"), "this copy is behind")
+WITHHELD = {"x": "another list has removed it"}
 
 
 def held(kind, node, operation=None, mesh="", is_due=False):
@@ -83,9 +79,9 @@ def held(kind, node, operation=None, mesh="", is_due=False):
         ({"table_maintenance": "why"}, "maintenance", "maintenance", True),
         ({"pending_change": "why"}, "unknown", "unknown", True),
         ({"recent_connects": {"x": 2}}, "unsteady", None, True),
-        ({"superseded": BEHIND}, None, None, True),
-        ({"superseded": BEHIND, "is_mesh": False}, "superseded", None, True),
-        ({"superseded": BEHIND._replace(dropped=frozenset("y")), "is_mesh": False}, None, None, True),
+        ({"withheld": WITHHELD}, "superseded", None, True),
+        ({"withheld": WITHHELD, "is_mesh": False}, "superseded", None, True),
+        ({"withheld": {"y": "why"}}, None, None, True),
     ],
 )
 def test_each_gate_blocks_its_own_kinds_of_step(gates, connect, prune, may_settle):
@@ -95,9 +91,9 @@ def test_each_gate_blocks_its_own_kinds_of_step(gates, connect, prune, may_settl
     assert gates.may_settle_pending_change is may_settle
 
 
-def test_copy_that_is_behind_may_still_repair_a_dropped_member():
+def test_withheld_member_may_still_be_repaired():
     repair = Action(CONNECT, "x", Reason.REPAIR)
-    assert replace(NO_STORED_STATE, superseded=BEHIND, is_mesh=False).refuse_action_if_blocked(repair) == repair
+    assert replace(NO_STORED_STATE, withheld=WITHHELD, is_mesh=False).refuse_action_if_blocked(repair) == repair
 
 
 def steps(found: Plan) -> dict[str, str]:
@@ -117,13 +113,15 @@ ANY_NAME = replace(AT_ONCE, scope=("*",))
         ({"holds": held(CONNECT, "x", mesh="ab")}, {"x": "held"}),
         ({"holds": held(CONNECT, "x", mesh="cd")}, {}),
         ({"broken_paths": [BrokenPath("a", "x", "no route")]}, {"x": "no_path"}),
-        ({"superseded": BEHIND}, {"p": "superseded"}),
+        ({"dispute": "the pods' lists differ"}, {"p": "superseded"}),
+        ({"withheld": WITHHELD}, {"x": "superseded"}),
+        ({"withheld": {"p": "why", "z": "why"}}, {}),
     ],
 )
 def test_gate_of_one_node_leaves_the_other_steps_in_a_mesh(gates, expected):
     found = plan(listing("abxy"), lettered("abp x y"), ANY_NAME, EXCLUSIVE, gates=replace(NO_STORED_STATE, **gates))
     assert steps(found) == {"p": "prune", "x": "connect", "y": "connect", **expected}
-    assert found.blockers == ((BEHIND.message,) if "superseded" in gates else ())
+    assert not found.blockers
 
 
 def plan_table(listed, seen, **gates):
@@ -135,8 +133,40 @@ def plan_table(listed, seen, **gates):
 def test_node_that_may_not_join_a_table_does_not_delay_the_next_node(gate):
     inputs = "abcxy", table("abc", missing=frozenset("xy"))
     (first,) = plan_table(*inputs).connects
-    gates = {"holds": held(CONNECT, "x", first.operation_name)} if gate == "held" else {"superseded": BEHIND}
+    gates = {"holds": held(CONNECT, "x", first.operation_name)} if gate == "held" else {"withheld": WITHHELD}
     assert steps(plan_table(*inputs, **gates)) == {"x": gate, "y": "connect"}
+
+
+def test_withheld_node_is_not_used_to_connect_the_other_nodes():
+    gates = replace(NO_STORED_STATE, withheld={"a": "why"})
+    found = plan(listing("abc"), lettered("a b c"), ANY_NAME, EXCLUSIVE, gates=gates)
+    assert [{action.observer, action.node} for action in found.connects] == [{"b", "c"}]
+    assert [(one.node, one.refused, one.detail) for one in found.refusals] == [("a", CONNECT, "why")]
+
+
+@pytest.mark.parametrize(
+    ("seen", "expected"),
+    [
+        (table("abcx"), {}),
+        (table("abc", replicas="x", x={"awaits_vote": True}), {"x": "superseded"}),
+        (table("abc"), {"x": "superseded"}),
+    ],
+    ids=["voter", "learner", "not running"],
+)
+def test_withheld_node_of_a_table_is_refused_unless_it_is_a_full_member(seen, expected):
+    assert steps(plan_table("abcx", seen, withheld=WITHHELD)) == expected
+
+
+@pytest.mark.parametrize("options", [{}, {"prune_live": True}, {"remove": ("p",)}])
+def test_dispute_keeps_a_member_under_any_policy(options):
+    gates = replace(NO_STORED_STATE, dispute="the pods' lists differ")
+    (action,) = plan(listing("ab"), lettered("abp"), replace(ANY_NAME, **options), EXCLUSIVE, gates=gates).actions
+    assert (action.refused, action.reason, action.detail) == (PRUNE, "superseded", gates.dispute)
+
+
+def test_dispute_keeps_a_dead_member_of_a_table():
+    assert steps(plan_table("abc", table("abc", dead="p"))) == {"p": "prune"}
+    assert steps(plan_table("abc", table("abc", dead="p"), dispute="why")) == {"p": "superseded"}
 
 
 def test_held_promotion_is_refused_and_still_blocks_the_next_node():

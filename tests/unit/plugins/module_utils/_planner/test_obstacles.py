@@ -26,10 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.obstacles import (
-    explain_obstacles,
-    override_to_make_current,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.obstacles import explain_obstacles
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from .plans import PAIRWISE, lettered
@@ -257,12 +254,6 @@ def test_running_member_is_not_offered_together_with_stopped_members():
 
     _details, overrides = explain(planner, cluster(member(), member("y"), member("z", RUNS)))
     assert [one.nodes for one in overrides] == [("x", "y"), ("y", "x")]
-
-
-def test_override_of_a_superseded_list_names_the_members_that_it_would_remove():
-    actions = (refuse("superseded"), refuse("superseded", "y", CONNECT), refuse("not_yet", "z"))
-    override = override_to_make_current(Plan(actions))
-    assert (override.nodes, override.variables) == (("x",), {"converge_make_current": True})
 
 
 def test_minority_in_the_source_is_an_obstacle_to_the_removal_and_not_to_other_steps():

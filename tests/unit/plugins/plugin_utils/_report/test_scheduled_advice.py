@@ -131,7 +131,6 @@ def test_lock_names_the_awx_job_that_holds_it(tmp_path):
     ("more", "is_advised"),
     [
         ({}, True),
-        ({"memory": {"superseded": {"by": "a colleague"}}}, False),
         ({"refused": [{"action": "prune", "node": "a", "reason": "unconfirmed"}]}, False),
         ({"unreachable": {"c": "no reply"}}, False),
     ],

@@ -439,7 +439,7 @@ def test_second_schedule_does_not_share_the_state_of_the_first(tmp_path, monkeyp
 def test_only_a_trial_describes_its_cluster_and_only_with_a_lasting_list(tmp_path, monkeypatch):
     cluster, whole = Mock(topology=File(tmp_path / "app.cluster.yml").topology), Discovery.complete([Node("a@b")])
     assert describe_for_record(cluster, whole) == {}
-    monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "make_current:")
+    monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "true")
     discoveries = (whole, None, whole.derive(is_generated=True), Discovery.partial(whole.nodes, ["cut off"]))
     assert [list(describe_for_record(cluster, one)[TRIAL_KEY]["nodes"]) for one in discoveries] == [["a@b"], [], [], []]
 

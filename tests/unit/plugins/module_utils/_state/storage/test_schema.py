@@ -9,7 +9,6 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Baseline, Hold, StepKey
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DataRevision
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import DnsAnswerMetadata
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.revision import Commit
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.roster import KnownMember
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.trouble import (
     OpenTrouble,
@@ -23,7 +22,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence 
     OmissionOfRunningMember,
     PollHistory,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.node_lists import NodeList
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
@@ -37,9 +35,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.re
     ListOwner,
     MaintenanceRecord,
     MemberProcess,
+    NodeList,
     Pause,
     PausedCluster,
     PendingChange,
+    Removal,
     Replica,
     Report,
     ScheduleFailure,
@@ -104,18 +104,8 @@ EVERY_FIELD = State(
     longest={"q": DnsAnswerMetadata("q", "s", 50.0, 60.0)},
     nodes={"a": "10.0.0.1", "b": None},
     unlisted={"c": AbsenceCount(2, 10.0)},
-    node_lists=[
-        NodeList(
-            frozenset("ad"),
-            "a laptop",
-            1e9,
-            ("id",),
-            True,
-            (Commit("0123456789", 1700000000, True),),
-            Commit("abcdef0123", 1600000000),
-            True,
-        )
-    ],
+    node_lists=[NodeList(frozenset("ad"), "a laptop", 1e9, ("id", "query"), True)],
+    removed={"e": Removal(1e9, "a laptop", "e at 10.0.0.5")},
     members=["a", "b"],
     known_nodes=KnownNodes(
         {
@@ -125,7 +115,7 @@ EVERY_FIELD = State(
             ),
             "e": KnownNode(eviction=Eviction("7", 1e9, True)),
             "n": KnownNode(is_unknown_to_schedule=True),
-            "o": KnownNode(was_listed=True),
+            "o": KnownNode(was_listed=True, dropped_by=frozenset({"id"}), source_kind="written"),
         }
     ),
     cluster=KnownCluster("id", {"1": "a"}),
