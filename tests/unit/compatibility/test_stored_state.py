@@ -9,7 +9,13 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.node_lists import NodeList
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.lists import (
+    find_in_other_lists,
+    find_removed,
+    with_list,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import OwnList, ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import records
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import decode_state, encode_state
@@ -59,7 +65,7 @@ LISTED = frozenset({"app@10.0.0.1", "app@10.0.0.2"})
         (
             {"node_lists": [[[2], "ops", 9.0, ["id"], True]]},
             "node_lists",
-            [NodeList(LISTED, "ops", 9.0, ("id",), True)],
+            [records.NodeList(LISTED, "the schedule", 9.0, ("schedule", "id"), True)],
         ),
         ({"backlog": ["ops", [EVENT], 3, "", 9.0, 0]}, "hook_attempts", {"1": records.HookAttempts(3, 9.0)}),
         ({"backlog": ["ops", [EVENT], 3, "a run", 9.0, 0]}, "hook_attempts", {"1": records.HookAttempts(3, 0.0)}),
@@ -110,4 +116,34 @@ def test_state_of_release_2_is_read_and_written_back_whole():
         "never_read": False,
         "maintenance_ready": {},
         "omissions": {"app@127.216.0.4": 1},
+        "node_lists": [one[:5] for one in json.loads(written)["node_lists"]],  # without what ordered them
+        "dropped_by": {"app@127.216.0.4": ["6a55115835f3"]},
+        "removed": {},
+        "source_kinds": {},
     }
+
+
+def stored_list(lacking, copy, is_scheduled=False, is_unapplied=False):
+    return [lacking, "a copy", 9.0, [copy], is_scheduled, [["abc", 1, True]], None, is_unapplied]
+
+
+@pytest.mark.parametrize(
+    ("lists", "is_own"),
+    [
+        pytest.param([stored_list([], "laptop"), stored_list([2], "old", True)], True, id="an earlier list"),
+        pytest.param([stored_list([], "old", True)], True, id="its last list"),
+        pytest.param([stored_list([2], "old", True), stored_list([], "laptop")], False, id="a later list"),
+        pytest.param([stored_list([], "laptop", is_unapplied=True), stored_list([2], "old", True)], False, id="unused"),
+    ],
+)
+def test_schedule_takes_its_own_members_from_the_lists_of_release_3(lists, is_own):
+    own = OwnList(ProjectCopy(is_schedule=True), LISTED, "new", "query")
+    state = with_list(read_with(node_lists=lists), own, NOW.wall)
+    assert bool(find_in_other_lists(state, own, {"app@10.0.0.3"})) != is_own
+    assert [one.copies for one in state.node_lists if one.is_scheduled] == [("new", "query")]
+
+
+def test_schedule_does_not_add_again_what_release_3_has_removed():
+    listed = Discovery.complete([Node("app@10.0.0.4")])
+    own = OwnList(ProjectCopy(is_schedule=True), listed.names, "new", "query")
+    assert find_removed(read_with(), own, listed).keys() == listed.names

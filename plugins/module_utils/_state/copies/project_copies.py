@@ -109,7 +109,7 @@ class ProjectCopies:
             restarts = "and each of its runs restarts the delay"
             for name in select_wanted_elsewhere(state, theirs, unlisted):
                 found[name] = f"{one.by} has never listed the member, {restarts}. Name it in converge_remove"
-            for name in unlisted.intersection(map(name_in_entry, one.names)) - discovery.names:
+            for name in unlisted.intersection(map(name_in_entry, one.names if own.differs_from(one) else ())):
                 found[name] = f"{one.by} still lists the member, {restarts}. Name it in converge_remove, or {_UPDATE}"
         return found
 
@@ -149,7 +149,7 @@ class ProjectCopies:
         """Return a warning for a run by hand whose list differs from the one that a schedule last used."""
         if self.copy.is_unattended or not (own := self.describe_list(discovery)).is_whole:
             return None
-        for used in find_other_schedules(self._store.state, own, self._store.clock().wall):
+        for used in filter(own.differs_from, find_other_schedules(self._store.state, own, self._store.clock().wall)):
             parts = (("listed", used.names - own.entries), ("left out", own.entries - used.names))
             difference = " and ".join(f"{verb} {abbreviate_names(names)}" for verb, names in parts if names)
             return Finding(

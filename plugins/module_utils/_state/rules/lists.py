@@ -80,13 +80,9 @@ def find_removed(state: State, own: OwnList, discovery: Discovery) -> dict[str, 
 
 
 def find_other_schedules(state: State, own: OwnList, now: float) -> list[NodeList]:
-    """Return the lists of the schedules that still run, and that list other nodes of this cluster than this run."""
-    return [
-        one
-        for one in state.node_lists
-        if _is_in_use(state, one, now) and not (own.replaces(one) or own.query in one.copies)
-        if one.names != own.entries and are_related(one.names, own.entries)
-    ]
+    """Return the lists of this cluster's schedules that still run, except this run's own."""
+    in_use = (one for one in state.node_lists if _is_in_use(state, one, now) and not own.replaces(one))
+    return [one for one in in_use if are_related(one.names, own.entries)]
 
 
 def _is_in_use(state: State, stored: NodeList, now: float) -> bool:

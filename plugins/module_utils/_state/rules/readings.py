@@ -65,6 +65,10 @@ class OwnList(NamedTuple):
         """Return True if the stored list is this copy's last list."""
         return stored.copies[:1] == (self.key,) or (self.copy.is_schedule and stored.copies[:1] == (ANY_SCHEDULE,))
 
+    def differs_from(self, stored: NodeList) -> bool:
+        """Return True if the lists differ, and not only because a live source has changed its answer."""
+        return stored.names != self.entries and self.query not in stored.copies
+
     def is_among(self, ids: Iterable[str]) -> bool:
         return not {*self.ids, *[ANY_SCHEDULE] * self.copy.is_schedule}.isdisjoint(ids)
 

@@ -24,7 +24,7 @@ def record_poll(state: State, reading: SourceReading) -> State:
     discovery, own, now = reading.discovery, reading.own_list, reading.now.seconds
     if is_disputed(state, own):
         return with_claims(state.without_timers(), reading, None)  # other topologies keep a new node
-    if reading.run.is_read_only and find_other_schedules(state, own, reading.now.wall):
+    if reading.run.is_read_only and any(map(own.differs_from, find_other_schedules(state, own, reading.now.wall))):
         return with_claims(state, reading, None)  # a monitor with an old list would restart the schedule's delays
     wanted = discovery.names - find_removed(state, own, discovery).keys()
     state = replace(state, left={name: at for name, at in state.left.items() if name not in wanted})

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A simulated mesh whose node list is in a real git repository."""
 
+from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.git import read_revision
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.revision import Revision
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import identify_copy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
@@ -39,31 +38,17 @@ class Site(Runs):
 
     def open_state(self) -> TopologyState:
         context = RunContext(is_scheduled=self._copy.is_schedule)
-        state = TopologyState(self.topology, StateFiles(str(self.folder), self.clock), context=context, copy=self._copy)
-        state.copies.makes_current = self._makes_current
-        return state
+        return TopologyState(self.topology, StateFiles(str(self.folder), self.clock), context=context, copy=self._copy)
 
-    def by_hand(self, checkout: Checkout, make_current: bool = False):
+    def by_hand(self, checkout: Checkout, remove: list[str] | None = None):
         file = checkout.path / FILE
-        return self._converge(identify_copy(str(file), False), file.read_text(), make_current)
+        return self._converge(identify_copy(str(file), False), checkout, remove and tuple(remove))
 
-    def install(self, checkout: Checkout, key: str = ""):
-        """Install the schedule without a trial, and return the result of its first run."""
-        found = read_revision([str(checkout.path / FILE)])
-        copy = ProjectCopy(key or f"from {checkout.path}", "the schedule", True)
-        self._installed = copy._replace(revision=found and Revision.from_text(found.to_text()))
-        self._installed_list = (checkout.path / FILE).read_text()
-        return self.scheduled()
+    def install(self, checkout: Checkout):
+        """Install the schedule, and return the result of its first run."""
+        return self._converge(ProjectCopy("schedule", "the schedule", True), checkout)
 
-    def scheduled(self):
-        return self._converge(self._installed, self._installed_list)
-
-    def _converge(self, copy: ProjectCopy, text: str, make_current: bool = False):
-        self._copy, self._makes_current = copy, make_current
+    def _converge(self, copy: ProjectCopy, checkout: Checkout, remove: tuple[str, ...] | None = None):
+        self._copy, self.topology = copy, replace(self.topology, policy=replace(self.topology.policy, remove=remove))
         self.clock.advance(600)
-        return self.converge(text.split())
-
-
-def is_behind(result) -> bool:
-    assert not (result["memory"]["superseded"] and result["pruned"])
-    return bool(result["memory"]["superseded"])
+        return self.converge((checkout.path / FILE).read_text().split())

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import (
     ORIGIN_VARIABLE,
     ProjectCopy,
@@ -24,8 +25,9 @@ from tests.harness.simulation.runs import Runs, pruned, refusals
 from ..._planner.plans import name, names
 
 OLD, NEW = names(1, 2, 3), names(1, 2, 4)
-SCHEDULE = "the schedule"
+SCHEDULE, LOOP = "the schedule", "the loop"
 NO_GUESTS = {"prune_live": True}
+DELAY = {"absent_for": 600, **NO_GUESTS}
 
 
 class Copies(Runs):
@@ -34,238 +36,265 @@ class Copies(Runs):
     def __init__(self, place: Path, **options) -> None:
         policy = {"max_prune": "100%", "absent_for": 0, **options.pop("policy", {})}
         super().__init__(place, Cluster(OLD, *(names(one) for one in (4, 5, 6))), policy=policy, **options)
-        self._copy, self._makes_current = "", False
+        self._copy = ""
 
-    def __call__(self, copy: str, make_current: bool = False) -> Copies:
-        self._copy, self._makes_current = copy, make_current
-        self.clock.advance(60)
+    def __call__(self, copy: str, after: float = 60) -> Copies:
+        self._copy = copy
+        self.clock.advance(after)
         return self
 
     def open_state(self) -> TopologyState:
-        is_schedule = self._copy == SCHEDULE
-        state = TopologyState(
+        is_schedule = self._copy.startswith(SCHEDULE)
+        return TopologyState(
             self.topology,
             StateFiles(str(self.folder), self.clock),
             context=RunContext(is_scheduled=is_schedule),
-            copy=ProjectCopy(self._copy, self._copy, is_schedule),
+            copy=ProjectCopy(self._copy, self._copy, is_schedule, is_loop=self._copy == LOOP),
         )
-        state.copies.makes_current = self._makes_current
-        return state
 
-
-def is_behind(result) -> bool:
-    behind = any("this copy of the project is behind" in one for one in result["reasons"])
-    assert behind == any(one["reason"] == "superseded" for one in result["overrides"])
-    assert not (behind and (result["verdict"] == "whole" or result.get("pruned")))
-    return behind
+    def remove(self, listed, *members):
+        usual = self.topology
+        self.topology = replace(usual, policy=replace(usual.policy, remove=members))
+        try:
+            return self.converge(listed)
+        finally:
+            self.topology = usual
 
 
 def generated(listed) -> Discovery:
     return replace(Discovery.complete([Node(one) for one in listed]), is_generated=True)
 
 
+def mixed(live, written) -> Discovery:
+    listings = SourceListing("live", live, is_generated=True), SourceListing("written", written)
+    return generated(live | written).derive(listings=listings)
+
+
+def dns(query="a", **options):
+    return {"strategy": "dns", "config": {"query": f"{query}.example.net", "node_basename": "app"}, **options}
+
+
+MIXED = dns(extra_sources=[{"strategy": "static", "config": {"nodes": []}}])
+
+
+def codes(result) -> set[str]:
+    return {one["code"] for one in result["findings"]}
+
+
 def warns_of_schedule(result) -> bool:
-    return any(one["code"] == "schedule_behind" for one in result["findings"])
+    return "schedule_behind" in codes(result)
 
 
-@pytest.fixture
-def copies(tmp_path) -> Copies:
-    """Node 3 was replaced by node 4 by hand, and the schedule was not updated."""
-    runs = Copies(tmp_path)
-    assert runs(SCHEDULE).converge(OLD)["verdict"] == "whole"
-    by_hand = runs("laptop").converge(NEW)
+def detail(result) -> str:
+    (refusal,) = result["refusal_causes"]
+    return refusal["detail"]
+
+
+def replace_by_hand(place, unattended=SCHEDULE, **options) -> Copies:
+    """Replace node 3 by node 4, and do not update the schedule."""
+    runs = Copies(place, **options)
+    assert runs(unattended).converge(OLD)["verdict"] == "whole"
+    by_hand = runs("laptop").remove(NEW, name(3))
     assert (by_hand["verdict"], pruned(by_hand), warns_of_schedule(by_hand)) == ("whole", [name(3)], True)
     return runs
 
 
-@pytest.mark.parametrize("copy", [SCHEDULE, "an old checkout that has never run"])
-def test_old_copy_keeps_the_new_member_and_still_connects_erlang_nodes(copies, copy):
-    for _run in range(3):
-        result = copies(copy).converge(OLD)
-        assert is_behind(result)
-        assert refusals(result) == {name(4): "superseded"}
-        assert set(result["members"]) == OLD | NEW
-    assert f"laptop has listed {name(4)} and left out {name(3)}" in result["reasons"][0]
-    assert not warns_of_schedule(result)
+@pytest.fixture
+def copies(tmp_path) -> Copies:
+    return replace_by_hand(tmp_path)
 
 
-def test_updated_schedule_is_whole_and_the_warning_ends(copies):
+@pytest.mark.parametrize("copy", [SCHEDULE, LOOP])
+@pytest.mark.parametrize("policy", [{}, NO_GUESTS, {"prune_unauthoritative": True, **NO_GUESTS}])
+def test_old_schedule_undoes_neither_half_of_a_replacement(tmp_path, copy, policy):
+    runs = replace_by_hand(tmp_path, copy, policy=policy)
+    for check in (True, False, False):
+        result = runs(copy).converge(OLD, check)
+        assert (refusals(result), result["changed"]) == ({name(3): "superseded", name(4): "superseded"}, False)
+        assert result["verdict"] != "whole"
+    assert "the schedule's node list may be old: laptop has removed" in str(result["findings"])
+    assert pruned(runs(copy).remove(OLD, *result["removable"])) == [name(4)]
+
+
+def test_updated_schedule_is_whole_and_the_warnings_end(copies):
     copies(SCHEDULE).converge(OLD)
-    assert warns_of_schedule(copies("laptop").inspect(NEW))
+    assert codes(copies("laptop").inspect(NEW)) == {"schedule_behind", "schedule_failing"}
     assert copies(SCHEDULE).converge(NEW)["verdict"] == "whole"
-    assert not warns_of_schedule(copies("laptop").converge(NEW))
+    assert not codes(copies("laptop").converge(NEW))
 
 
-def test_warning_ends_a_day_after_the_schedule_was_uninstalled(copies):
-    copies.clock.advance(86400)
-    assert not warns_of_schedule(copies("laptop").converge(NEW))
+def test_warning_ends_a_day_after_the_schedules_last_run(copies):
+    copies(SCHEDULE, 80000).converge(OLD)
+    assert warns_of_schedule(copies("laptop", 86399).converge(NEW))
+    copies.open_state().store.update(lambda state: setattr(state, "schedule_gaps", [60.0]))
+    assert not warns_of_schedule(copies("laptop", 62).converge(NEW))
+
+
+def test_warning_ends_when_a_loop_is_stopped(tmp_path):
+    runs = replace_by_hand(tmp_path, LOOP)
+    runs(LOOP).open_state().replicas.leave()
+    assert not warns_of_schedule(runs("laptop").converge(NEW))
+
+
+def test_removed_node_returns_when_a_converge_by_hand_lists_it(copies):
+    copies("colleague").inspect(OLD)
+    copies("colleague").converge(OLD, check=True)
+    assert name(3) in refusals(copies(SCHEDULE).converge(OLD))
+    copies.cluster = Cluster(NEW)  # node 3 is down
+    copies("colleague").converge(OLD)
+    copies.cluster = Cluster(NEW, names(3))
+    assert name(3) in copies(SCHEDULE).converge(OLD)["members"]
+
+
+def test_removed_node_returns_when_the_schedules_list_has_dropped_it_and_lists_it_anew(copies):
+    assert name(3) in refusals(copies(SCHEDULE).converge(OLD | NEW))
+    copies(SCHEDULE).converge(NEW)
+    assert copies(SCHEDULE).converge(OLD | NEW, check=True)["changed"]
+    assert copies(SCHEDULE).converge(OLD | NEW)["verdict"] == "whole"
+
+
+def test_new_schedule_with_the_old_list_does_not_add_the_node_again(copies):
+    assert name(3) in refusals(copies(f"{SCHEDULE} on another host").converge(OLD))
+
+
+@pytest.mark.parametrize("relisted", [generated(OLD), mixed(OLD, names(3))])
+def test_schedule_adds_a_removed_node_that_a_generated_source_lists(tmp_path, relisted):
+    runs = replace_by_hand(tmp_path)
+    assert name(3) in runs(SCHEDULE).converge(relisted)["members"]
+
+
+def test_removed_node_that_is_back_by_itself_is_no_refusal(copies):
+    copies.cluster.complete(OLD | NEW)
+    assert copies(SCHEDULE).converge(OLD | NEW)["verdict"] == "whole"
+
+
+@pytest.mark.parametrize("list_of", [frozenset, generated])
+def test_schedule_removes_what_any_list_under_its_name_has_had(tmp_path, list_of):
+    runs = Copies(tmp_path, policy=NO_GUESTS)
+    runs(SCHEDULE).converge(list_of(OLD | NEW))
+    runs("laptop").converge(list_of(OLD | NEW))
+    assert pruned(runs(SCHEDULE).converge(list_of(OLD), check=True)) == [name(4)]
+    assert pruned(runs(SCHEDULE).converge(list_of(OLD))) == [name(4)]
+
+
+@pytest.mark.parametrize("is_dropped", [False, True])
+def test_schedule_keeps_a_member_that_only_another_generated_list_has_had(tmp_path, is_dropped):
+    runs = Copies(tmp_path, policy={"absent_for": 600})
+    runs(SCHEDULE).converge(generated(OLD))
+    runs("laptop").converge(generated(OLD | NEW))
+    if is_dropped:
+        runs("laptop").converge(generated(OLD))
+    for _run in range(5):
+        assert refusals(runs(SCHEDULE, 300).converge(generated(OLD))) == {name(4): "superseded"}
+
+
+@pytest.mark.parametrize(("query", "is_removed"), [("a", True), ("b", False)])
+def test_run_with_the_same_query_counts_as_the_schedules_own(tmp_path, query, is_removed):
+    schedule, laptop = Copies(tmp_path, **dns()), Copies(tmp_path, **dns(query))
+    laptop.folder, laptop.cluster, laptop.clock = schedule.folder, schedule.cluster, schedule.clock  # as in Kubernetes
+    schedule(SCHEDULE).converge(generated(OLD))
+    assert warns_of_schedule(laptop("laptop").converge(generated(OLD | NEW))) != is_removed
+    assert pruned(schedule(SCHEDULE).converge(generated(OLD))) == [name(4)] * is_removed
+
+
+def test_schedule_with_a_new_query_removes_what_its_old_query_has_listed(tmp_path):
+    old, new = Copies(tmp_path, **dns()), Copies(tmp_path, **dns("b"))
+    new.folder, new.cluster, new.clock = old.folder, old.cluster, old.clock
+    for copy in (SCHEDULE, "laptop"):
+        old(copy).converge(generated(OLD | NEW))
+    assert pruned(new(SCHEDULE).converge(generated(OLD))) == [name(4)]
 
 
 @pytest.mark.parametrize(
-    ("edited", "behind"),
-    [(names(1, 2, 3, 5), True), (names(1, 2), True), (names(1, 2, 3, 4), True), (names(1, 2, 4, 5), False)],
+    ("by_hand", "reason"),
+    [
+        pytest.param(mixed(names(1, 2, 4), names(3)), None, id="only the live source has listed it"),
+        pytest.param(mixed(names(1, 2), names(3, 4)), "superseded", id="another written list has it"),
+    ],
 )
-def test_edit_of_an_old_copy_counts_only_if_it_has_the_newer_changes(copies, edited, behind):
-    assert is_behind(copies(SCHEDULE).converge(edited)) == behind
-    assert is_behind(copies("laptop").inspect(NEW)) != behind
+def test_copies_with_several_sources_differ_only_in_their_written_lists(tmp_path, by_hand, reason):
+    runs, listed = Copies(tmp_path, **MIXED), mixed(names(1, 2), names(3))
+    runs(SCHEDULE).converge(listed)
+    runs("laptop").converge(by_hand)
+    result = runs(SCHEDULE).converge(listed)
+    assert (refusals(result).get(name(4)), pruned(result)) == (reason, [] if reason else [name(4)])
 
 
-@pytest.mark.parametrize("copy", [SCHEDULE, "a new checkout"])
-def test_one_run_makes_a_list_current_after_the_newer_checkout_was_discarded(copies, copy):
-    assert not is_behind(copies(copy, make_current=True).converge(OLD, check=True))
-    assert is_behind(copies(SCHEDULE).inspect(OLD)), "check mode stores nothing"
-    assert pruned(copies(copy, make_current=True).converge(OLD)) == [name(4)]
-    assert copies(SCHEDULE).converge(OLD)["verdict"] == "whole"
-    assert is_behind(copies("laptop").converge(NEW))
+@pytest.mark.parametrize("live", [names(1, 2), names(1, 2, 4)])
+def test_written_part_of_several_sources_removes_a_running_member_only_by_name(tmp_path, live):
+    runs, listed = Copies(tmp_path, **MIXED), mixed(names(1, 2), names(3))
+    runs("laptop").converge(mixed(live, names(3, 4)))
+    runs("laptop").converge(mixed(live, names(3)))
+    result = runs("laptop").converge(listed)
+    assert refusals(result) == {name(4): "prune_live"}
+    assert pruned(runs.remove(listed, *result["removable"])) == [name(4)]
 
 
-def test_revert_in_the_newer_copy_needs_no_command(copies):
-    assert pruned(copies("laptop").converge(OLD)) == [name(4)]
-    assert copies(SCHEDULE).converge(OLD)["verdict"] == "whole"
-
-
-@pytest.mark.parametrize("mistakes", [[OLD | names(9)], [names(1)], [names(1, 9), names(1, 8), names(1, 8)]])
-def test_mistaken_list_that_changed_nothing_leaves_the_schedule_whole(tmp_path, mistakes):
-    runs = Copies(tmp_path, policy={"max_prune": "1"})
+def test_run_by_hand_promises_no_time_until_the_schedule_is_installed_again(tmp_path):
+    runs = Copies(tmp_path, policy=DELAY)
     runs(SCHEDULE).converge(OLD)
-    for listed in mistakes:
-        assert not runs("laptop").converge(listed)["changed"]
-    for _run in range(2):
-        result = runs(SCHEDULE).converge(OLD)
-        assert (result["verdict"], result["memory"]["superseded"]) == ("whole", None)
-    assert not runs("laptop").inspect(OLD)["findings"]
-    assert pruned(runs("laptop").converge(NEW)) == [name(3)]
+    for run in (runs("laptop").converge, runs("laptop").inspect):
+        text = detail(run(names(1, 2)))
+        assert ("can be pruned" in text, "install the schedule again" in text) == (False, True)
+    runs(SCHEDULE).converge(names(1, 2))
+    assert "can be pruned" in detail(runs("laptop").inspect(names(1, 2)))
+    assert [pruned(runs(SCHEDULE, 200).converge(names(1, 2))) for _run in range(3)][-1] == [name(3)]
 
 
-def test_node_of_a_list_that_changed_nothing_is_kept_once_it_joins(tmp_path):
-    runs = Copies(tmp_path, policy=NO_GUESTS)
+def test_run_by_hand_promises_a_time_if_it_only_sees_the_live_source_change_before_the_schedule(tmp_path):
+    runs = Copies(tmp_path, **dns(policy=DELAY))
+    runs(SCHEDULE).converge(generated(OLD))
+    assert "can be pruned" in detail(runs("laptop").inspect(generated(names(1, 2))))
+
+
+def test_status_from_an_old_checkout_does_not_restart_the_schedules_delay(tmp_path):
+    runs = Copies(tmp_path, policy=DELAY)
     runs(SCHEDULE).converge(OLD)
-    runs("laptop").converge(OLD | names(9))
-    assert runs(SCHEDULE).converge(OLD)["verdict"] == "whole"
-    runs.cluster = Cluster(OLD | names(9))
-    for copy in (SCHEDULE, "an old checkout"):
-        assert is_behind(runs(copy).converge(OLD))
-    runs("laptop").converge(OLD | names(9))
-    runs.cluster = Cluster(OLD)
-    runs("laptop").converge(OLD | names(9))
-    assert is_behind(runs(SCHEDULE).converge(OLD)), "the node was a member, and is restarting"
+    for _run in range(4):
+        result = runs(SCHEDULE, 100).converge(names(1, 2))
+        runs("a monitor", 100).inspect(OLD)
+    assert pruned(result) == [name(3)]
 
 
-def test_old_schedule_does_not_end_the_delay_of_a_removal_and_status_says_how_to_cancel_it(tmp_path):
-    runs = Copies(tmp_path, policy={"absent_for": 600})
+def test_old_schedule_does_not_count_the_delay_for_an_old_checkout(tmp_path):
+    runs = Copies(tmp_path, policy=DELAY)
+    runs("laptop").converge(OLD | NEW)
+    for _run in range(5):
+        runs(SCHEDULE, 300).converge(OLD)
+    assert "has never listed the member" in detail(runs("an old checkout").converge(OLD))
+    assert name(4) in runs.open_state().store.state.nodes, "other topologies keep it too"
+
+
+def test_member_that_was_added_and_dropped_by_hand_leaves_at_the_promised_time(tmp_path):
+    runs = Copies(tmp_path, policy=DELAY)
     runs(SCHEDULE).converge(OLD)
-    assert refusals(runs("laptop").converge(names(1, 2))) == {name(3): "not_yet"}
-    assert is_behind(runs(SCHEDULE).converge(OLD))
-    assert "Run converge once" in advice_on_schedule(runs("laptop").inspect(OLD))
-    assert not warns_of_schedule(runs("laptop").converge(OLD))
-    assert runs(SCHEDULE).converge(OLD)["verdict"] == "whole"
+    runs("laptop").converge(OLD | NEW)
+    assert "after 3 more runs at least 200 s apart" in detail(runs("laptop").converge(OLD))
+    for _run in range(3):
+        assert pruned(runs(SCHEDULE, 100).converge(OLD)) == []
+        result = runs("laptop", 100).converge(OLD)
+    assert pruned(result) == [name(4)]
 
 
-def test_status_check_mode_and_partial_lists_supersede_nothing(tmp_path):
+def test_status_check_mode_and_partial_lists_store_no_list(tmp_path):
     runs = Copies(tmp_path)
     runs(SCHEDULE).converge(OLD)
     assert warns_of_schedule(runs("laptop").inspect(NEW))
     assert warns_of_schedule(runs("laptop").converge(NEW, check=True))
-    runs("laptop").converge(Discovery.partial([Node(name(1))], ["a file is empty"]))
+    assert not warns_of_schedule(runs("laptop").converge(Discovery.partial([Node(name(1))], ["a file is empty"])))
     runs("laptop").converge([])
-    assert runs(SCHEDULE).converge(OLD)["verdict"] == "whole"
+    assert [one.by for one in runs.open_state().store.state.node_lists] == [SCHEDULE]
 
 
-def test_source_of_one_copy_may_return_to_any_earlier_list(tmp_path):
+def test_unchanged_list_is_stored_again_only_by_a_schedule_and_once_an_hour(tmp_path):
+    def stored_after(copy, seconds):
+        runs(copy, seconds).converge(OLD)
+        return runs.open_state().store.state.node_lists
+
     runs = Copies(tmp_path)
-    for listed in (OLD, NEW, OLD, names(1, 2), NEW, names(1, 2), OLD):
-        assert runs(SCHEDULE).converge(listed)["verdict"] == "whole"
-
-
-def test_two_copies_follow_a_live_inventory_in_any_order(tmp_path):
-    runs = Copies(tmp_path)
-    turns = [(SCHEDULE, OLD), ("laptop", NEW), (SCHEDULE, NEW), (SCHEDULE, OLD), (SCHEDULE, names(1, 2, 5))]
-    for copy, listed in [*turns, ("laptop", names(1, 2, 5, 6)), (SCHEDULE, names(1, 2, 5, 6)), (SCHEDULE, NEW)]:
-        assert runs(copy).converge(generated(listed))["verdict"] == "whole", (copy, listed)
-
-
-def test_node_that_only_one_copy_saw_and_that_is_gone_is_no_disagreement(tmp_path):
-    runs = Copies(tmp_path)
-    runs(SCHEDULE).converge(OLD)
-    for later in (OLD, OLD | names(5)):
-        runs("laptop").converge(generated(later | names(9)))
-        assert runs(SCHEDULE).converge(generated(later))["verdict"] == "whole"
-
-
-@pytest.mark.parametrize("meanwhile", [[OLD], [OLD | names(5), OLD], [OLD | names(5)]])
-def test_node_that_joins_late_is_kept_although_the_schedule_ran_while_it_was_down(tmp_path, meanwhile):
-    runs = Copies(tmp_path)
-    runs(SCHEDULE).converge(generated(OLD))
-    runs("laptop").converge(generated(OLD | names(9)))
-    for listed in meanwhile:
-        assert runs(SCHEDULE).converge(generated(listed))["verdict"] == "whole"
-    stored = runs(SCHEDULE).open_state().store.state.node_lists
-    runs(SCHEDULE).converge(generated(listed))
-    assert runs(SCHEDULE).open_state().store.state.node_lists == stored
-
-    runs.cluster = Cluster(listed | names(9))  # the application has connected the node by itself
-    assert is_behind(runs(SCHEDULE).converge(generated(listed)))
-    assert not is_behind(runs(SCHEDULE).converge(generated(listed | names(9))))
-
-
-def test_edited_old_copy_is_behind_although_the_new_node_is_restarting_or_the_copy_has_never_run(tmp_path):
-    runs = Copies(tmp_path)
-    runs(SCHEDULE).converge(OLD)
-    runs("laptop").converge(OLD | names(9))
-    for copy in (SCHEDULE, "a fresh clone"):
-        assert is_behind(runs(copy).converge(OLD | names(5)))
-    assert not is_behind(runs("a fresh clone").converge(OLD | names(5, 9)))
-
-
-@pytest.mark.parametrize(
-    "newer",
-    [
-        [Node("kv1", "192.0.2.1"), Node("kv2", "192.0.2.2"), Node("kv3", "192.0.2.4")],
-        [Node("one", "192.0.2.1"), Node("two", "192.0.2.2"), Node("four", "192.0.2.4")],
-        [Node(f"192.0.2.{one}:2379", f"192.0.2.{one}") for one in (1, 2, 4)],
-    ],
-)
-def test_new_address_or_new_names_supersede_a_list(tmp_path, newer):
-    runs, older = Copies(tmp_path), Discovery.complete([Node(f"kv{one}", f"192.0.2.{one}") for one in (1, 2, 3)])
-    for copy, listed in ((SCHEDULE, older), ("laptop", Discovery.complete(newer))):
-        state = runs(copy).open_state()
-        state.copies.is_read_only = False
-        state.recorder.record_discovery(listed)
-    assert "kv3" in runs(SCHEDULE).open_state().copies.find_superseded(older).dropped
-
-
-def test_copies_never_disagree_about_the_same_dns_name(tmp_path):
-    runs = Copies(tmp_path, strategy="dns", config={"query": "a.example.net", "node_basename": "app"})
-    for copy, listed in [(SCHEDULE, OLD), ("laptop", OLD | NEW), (SCHEDULE, OLD), ("laptop", NEW)]:
-        result = runs(copy).converge(listed)
-        assert (is_behind(result), warns_of_schedule(result)) == (False, False)
-    assert len(runs.open_state().store.state.node_lists) == 1
-
-
-def test_old_copy_that_queries_another_dns_name_is_behind_while_its_answers_change(tmp_path):
-    old, new = (
-        Copies(tmp_path, strategy="dns", config={"query": f"{one}.example.net", "node_basename": "app"}) for one in "ab"
-    )
-    new.folder, new.cluster, new.clock = (
-        old.folder,
-        old.cluster,
-        old.clock,
-    )  # as in Kubernetes, where the name is the key
-    old(SCHEDULE).converge(OLD)
-    assert warns_of_schedule(new("laptop").converge(OLD | NEW))
-    assert is_behind(old(SCHEDULE).converge(OLD))
-    assert is_behind(old(SCHEDULE).converge(names(1, 2, 5)))
-
-
-def test_checkout_may_go_back_to_its_earlier_dns_name(tmp_path):
-    old, new = (
-        Copies(tmp_path, strategy="dns", config={"query": f"{one}.example.net", "node_basename": "app"}) for one in "ab"
-    )
-    new.folder, new.cluster, new.clock = old.folder, old.cluster, old.clock
-    old("laptop").converge(OLD)
-    new("laptop").converge(OLD | NEW)
-    assert is_behind(old("colleague").inspect(OLD))
-    assert not is_behind(old("laptop").converge(OLD))
+    stored_after("laptop", 0)
+    first = stored_after(SCHEDULE, 0)
+    assert stored_after(SCHEDULE, 3600) == stored_after("laptop", 1) == first != stored_after(SCHEDULE, 0)
 
 
 def test_two_clusters_whose_topologies_have_one_name_do_not_disagree(tmp_path):
@@ -275,60 +304,68 @@ def test_two_clusters_whose_topologies_have_one_name_do_not_disagree(tmp_path):
         assert (result["verdict"], warns_of_schedule(result)) == ("whole", False)
 
 
-def test_schedule_is_still_behind_after_many_changes_by_hand(copies):
-    for number in range(10, 50):
-        copies(f"checkout {number}").converge(NEW | names(*range(9, number)))
-    assert len(copies.open_state().store.state.node_lists) == 16
-    assert is_behind(copies(SCHEDULE).converge(OLD))
+def test_many_checkouts_push_out_neither_the_schedules_list_nor_a_members_owner(tmp_path):
+    runs = Copies(tmp_path, policy={"absent_for": 86400})
+    runs(SCHEDULE).converge(generated(OLD))
+    runs("laptop").converge(generated(OLD | NEW))
+    for number in range(20):
+        runs(f"checkout {number}").converge(generated(OLD))
+    stored = [one.by for one in runs.open_state().store.state.node_lists]
+    assert (len(stored), SCHEDULE in stored, "laptop" in stored) == (16, True, False)
+    assert refusals(runs(SCHEDULE).converge(generated(OLD))) == {name(4): "superseded"}
 
 
-def test_old_copy_neither_forgets_the_new_broker_nor_adds_the_old_one_back(tmp_path, monkeypatch):
+def test_old_schedule_neither_forgets_the_new_broker_nor_adds_the_old_one_back(tmp_path, monkeypatch):
     cluster = SimulatedRabbitMQ(1, tmp_path, monkeypatch)
     cluster.policy = {"absent_for": 0}
     old = list(cluster.listed)
-    assert cluster.run(SCHEDULE)["verdict"] == "whole"
+    assert cluster.run(SCHEDULE, is_schedule=True)["verdict"] == "whole"
     cluster.replace(old[-1])
     new = list(cluster.listed)
     assert cluster.run("laptop")["verdict"] == "whole"
     cluster.kill(new[-1])
     cluster.wipe(old[-1])
     old[-1].is_running, cluster.listed = True, old
-    for listed in (Discovery.complete, lambda nodes: Discovery.partial(nodes, ["a file is empty"])):
-        monkeypatch.setattr(Discovery, "complete", listed)
-        result = cluster.run(SCHEDULE)
-        assert is_behind(result)
-        assert refusals(result) == {old[-1].name: "superseded", new[-1].name: "superseded"}
-        assert cluster.members == {one.name for one in new}
+    assert refusals(cluster.run(SCHEDULE, is_schedule=True)) == dict.fromkeys(
+        (old[-1].name, new[-1].name), "superseded"
+    )
+    monkeypatch.setattr(Discovery, "complete", lambda nodes: Discovery.partial(nodes, ["a file is empty"]))
+    assert refusals(cluster.run(SCHEDULE, is_schedule=True))[old[-1].name] == "superseded"
+    assert cluster.members == {one.name for one in new}
 
 
-def test_broker_that_an_operator_has_removed_after_a_refused_run_is_not_added_back(tmp_path, monkeypatch):
-    cluster = SimulatedRabbitMQ(1, tmp_path, monkeypatch)
-    cluster.policy = {"absent_for": 0, "max_prune": "0"}
-    old = list(cluster.listed)
-    cluster.run(SCHEDULE, is_schedule=True)
-    cluster.listed = old[:-1]
-    assert not cluster.run("laptop")["changed"]
-    cluster.listed = old
-    assert cluster.run(SCHEDULE, is_schedule=True)["verdict"] == "whole"
-    cluster._remove(old[-1])
-    cluster.wipe(old[-1])
-    old[-1].is_running = True
-    assert refusals(cluster.run(SCHEDULE, is_schedule=True)) == {old[-1].name: "superseded"}
+def test_schedule_adds_the_new_machine_of_a_removed_name_and_not_the_old_one(tmp_path):
+    def listed(last):
+        return Discovery.complete([Node("kv1", "192.0.2.1"), Node("kv3", f"192.0.2.{last}")])
+
+    runs = Copies(tmp_path)
+    runs("laptop").open_state().copies.record_removals({"kv3"}, listed(4), Observation({}))
+    find_removed = runs(SCHEDULE).open_state().copies.find_removed
+    assert (list(find_removed(listed(3))), list(find_removed(listed(4)))) == (["kv3"], [])
 
 
-def test_schedule_keeps_the_node_of_an_unapplied_list_that_another_list_has_replaced(tmp_path):
-    runs = Copies(tmp_path, policy=NO_GUESTS)
-    runs(SCHEDULE).converge(OLD)
-    runs("laptop").converge(OLD | names(9))
-    for copy in ("laptop", SCHEDULE):
-        assert runs(copy).converge(OLD | names(5))["verdict"] == "whole"
-    runs.cluster = Cluster(OLD | names(5, 9))
-    assert refusals(runs(SCHEDULE).converge(OLD | names(5))) == {name(9): "never_listed"}
+def test_only_the_last_removals_are_stored(tmp_path):
+    runs = Copies(tmp_path)
+    for members in ({"first"}, set(map(str, range(199))), {"last"}):
+        runs("laptop").open_state().copies.record_removals(members, generated(OLD), Observation({}))
+    assert runs.open_state().store.state.removed.keys() == {"last", *map(str, range(199))}
 
 
-def advice_on_schedule(result) -> str:
-    (warning,) = [one for one in result["findings"] if one["code"] == "schedule_behind"]
-    return warning["remedy"]
+def test_removal_by_a_live_source_that_no_other_list_has_is_not_stored(tmp_path):
+    runs = Copies(tmp_path, **dns())
+    runs(SCHEDULE).converge(generated(OLD))
+    assert pruned(runs(SCHEDULE).converge(generated(names(1, 2)))) == [name(3)]
+    assert not runs.open_state().store.state.removed
+
+
+def test_pruned_node_that_restarts_and_joins_by_itself_is_no_guest(tmp_path):
+    runs = Copies(tmp_path)
+    runs(SCHEDULE).converge(generated(OLD))
+    assert pruned(runs(SCHEDULE).converge(generated(names(1, 2)))) == [name(3)]
+    runs(SCHEDULE).converge(generated(names(1, 2)))
+    runs.forget_evictions()  # this driver cannot see that a node is new
+    runs.cluster.complete(OLD)
+    assert pruned(runs(SCHEDULE).converge(generated(names(1, 2)))) == [name(3)]
 
 
 def joins_by_itself(runs: Copies, number: int) -> None:
@@ -342,7 +379,7 @@ def test_schedule_keeps_a_member_that_no_list_had(tmp_path, preview):
     joins_by_itself(runs, 4)
     if preview != "none":
         result = runs("laptop").inspect(grown) if preview == "status" else runs("laptop").converge(grown, check=True)
-        assert f"it keeps each new member that it has seen running ({name(4)})" in advice_on_schedule(result)
+        assert warns_of_schedule(result)
     for _run in range(3):
         result = runs(SCHEDULE).converge(OLD)
         assert (refusals(result), result["verdict"]) == ({name(4): "never_listed"}, "not_whole")
@@ -358,22 +395,6 @@ def test_running_node_that_no_list_had_is_a_guest_and_no_trouble(tmp_path, copy)
     joins_by_itself(runs, 4)
     result = runs(copy).converge(OLD)
     assert (result["verdict"], result["changed"], result["removable"]) == ("whole", False, [name(4)])
-
-
-def test_warning_names_the_node_that_the_schedule_may_remove_because_an_earlier_list_had_it(tmp_path):
-    runs, grown = Copies(tmp_path), names(1, 2, 3, 4)
-    runs(SCHEDULE).converge(grown)
-    for copy in (SCHEDULE, "laptop"):
-        runs(copy).converge(OLD)
-    runs.forget_evictions()  # this driver cannot see that a node is new
-    joins_by_itself(runs, 4)
-    assert f"it may remove {name(4)}." in advice_on_schedule(runs("laptop").inspect(grown))
-    assert pruned(runs(SCHEDULE).converge(OLD)) == [name(4)]
-
-
-def test_warning_promises_no_removal_only_if_the_schedule_is_behind(copies):
-    assert "it removes no member" in advice_on_schedule(copies("laptop").inspect(NEW))
-    assert pruned(copies(SCHEDULE).converge(OLD)) == []
 
 
 @pytest.mark.parametrize(
@@ -430,15 +451,16 @@ def test_copies_are_told_apart_by_checkout_schedule_and_awx_inventory(monkeypatc
     schedule, awx = {SCHEDULE_VARIABLE: "selfheal"}, {"AWX_HOST": "awx", "INVENTORY_ID": "1", "JOB_ID": "1"}
     pod = {**schedule, "KUBERNETES_SERVICE_HOST": "api"}
     assert key(**pod) == key(host="two", **pod)
+    assert key(**schedule) == key(**schedule, **{ORIGIN_VARIABLE: "a colleague's checkout"})
     assert key(**awx) == key(host="two", **{**awx, "JOB_ID": "2"})
     keys = [key(), key("/b/prod.cluster.yml"), key(host="two"), key(**schedule), key(**pod), key(**awx)]
-    keys += [key(**schedule, **{ORIGIN_VARIABLE: "colleague"}), key(**{**awx, "INVENTORY_ID": "2"})]
+    keys += [key(host="two", **schedule), key(**{**awx, "INVENTORY_ID": "2"})]
     keys += [identify_copy("/a/prod.cluster.yml", False, loops).key for loops in (False, True)]
     assert len(set(keys)) == len(keys)
 
 
 def test_node_that_is_back_by_itself_stays_although_an_old_copy_lists_it(tmp_path) -> None:
-    copies = Copies(tmp_path)
+    copies = Copies(tmp_path, policy=NO_GUESTS)
     copies(SCHEDULE).converge(OLD)
     assert pruned(copies("laptop").converge(NEW)) == [name(3)]
     copies.cluster.complete(OLD | NEW)

@@ -1,19 +1,20 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rule for copies as one table: a list removes a member of the newest list only if it follows that list.
+"""The rule for copies as one table: whatever the history of a written list, a running member leaves only by name.
 
-Each case lets node 4 join, and returns a checkout whose list omits that node.
+Each case lets node 4 join, and returns a checkout whose list omits that node. In ``KEEPS``, the checkout is
+old. In ``REMOVES``, the user wants the node to leave. A run cannot tell them apart.
 """
 
 import shutil
 
 import pytest
 
-from tests.harness.simulation.runs import pruned
+from tests.harness.simulation.runs import pruned, refusals
 
 from ..._planner.plans import name, names
-from .site import FILE, FIVE, FOUR, THREE, Site, is_behind, listing
+from .site import FILE, FIVE, FOUR, THREE, Site, listing
 
 VARIABLES = "group_vars/web.yml"
 
@@ -236,100 +237,21 @@ REMOVES = {
 }
 """``test_project_copies.py`` has the live sources and the schedule's old copy."""
 
-runs = pytest.mark.parametrize("run", [Site.by_hand, Site.install])
 
-
-@runs
+@pytest.mark.parametrize("run", [Site.by_hand, Site.install])
 @pytest.mark.parametrize("case", KEEPS)
-def test_member_stays_until_one_command_confirms_its_removal(tmp_path, case, run):
+def test_old_checkout_keeps_the_running_member(tmp_path, case, run):
     site = Site(tmp_path)
     checkout = KEEPS[case](site)
     for _run in range(2):
         result = run(site, checkout)
-        assert is_behind(result)
-        assert [one["variables"] for one in result["overrides"]] == ['{"converge_make_current": true}']
-    assert pruned(site.by_hand(checkout, make_current=True)) == [name(4)]
-    assert not is_behind(site.by_hand(checkout))
+        assert (pruned(result), name(4) in refusals(result)) == ([], True)
 
 
 @pytest.mark.parametrize("case", REMOVES)
-def test_member_is_removed_without_a_confirmation(tmp_path, case):
+def test_member_leaves_by_the_printed_name(tmp_path, case):
     site = Site(tmp_path)
-    result = site.by_hand(REMOVES[case](site))
+    refused = site.by_hand(checkout := REMOVES[case](site))
+    assert (pruned(refused), refusals(refused)[name(4)]) == ([], "prune_live")
+    result = site.by_hand(checkout, remove=refused["removable"])
     assert (name(4) in pruned(result), result["verdict"]) == (True, "whole")
-
-
-@pytest.mark.parametrize("case", [one for one in REMOVES if "CI" in one or "revert" in one or "pulled" in one])
-def test_schedule_removes_the_member_without_a_confirmation(tmp_path, case):
-    site = Site(tmp_path)
-    assert pruned(site.install(REMOVES[case](site))) == [name(4)]
-
-
-@pytest.mark.parametrize("case", [one for one in KEEPS if one.startswith("an older branch with")])
-def test_main_is_not_behind_after_a_run_from_an_older_branch(tmp_path, case):
-    site = Site(tmp_path)
-    site.by_hand(KEEPS[case](site))
-    assert not is_behind(site.by_hand(site.origin.clone()))
-
-
-@pytest.mark.parametrize("depth", [0, 1])
-def test_squash_merge_may_remove_another_member_than_its_branch_has_added(tmp_path, depth):
-    site = Site(tmp_path)
-    assert pruned(site.install(in_ci(site, squash_merge(site, FOUR - {name(3)}), depth))) == [name(3)]
-
-
-def test_schedule_with_uncommitted_edits_does_not_undo_a_later_run_on_their_base(tmp_path):
-    site = Site(tmp_path)
-    site.install(site.laptop.write(listing(THREE - {name(3)})))
-    assert not is_behind(site.by_hand(site.laptop))
-    assert not is_behind(site.by_hand(site.laptop.write(listing(THREE))))
-    assert is_behind(site.scheduled())
-
-
-def test_schedule_with_uncommitted_edits_stays_behind_although_they_first_ran_on_an_earlier_commit(tmp_path):
-    site = Site(tmp_path)
-    site.by_hand(add_on_main(site).write(listing(THREE)))
-    site.origin.clone().commit({VARIABLES: "a: 1"}).push()
-    site.laptop.git("pull", "--rebase", "--autostash", "origin", "main")
-    site.install(site.laptop)
-    assert site.by_hand(site.laptop.write(listing(FOUR)))["verdict"] == "whole"
-    assert is_behind(site.scheduled())
-
-
-@pytest.fixture
-def foreign_owner(tmp_path, monkeypatch):
-    """Make git refuse every checkout, as in a CI container, and return the file with git's settings."""
-    monkeypatch.setenv("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1")
-    monkeypatch.setenv("GIT_CONFIG_NOSYSTEM", "1")
-    monkeypatch.setenv("GIT_CONFIG_GLOBAL", str(tmp_path / "gitconfig"))
-    return tmp_path / "gitconfig"
-
-
-@runs
-@pytest.mark.parametrize("is_revert", [False, True])
-def test_earlier_list_in_a_refused_checkout_removes_no_member(tmp_path, foreign_owner, run, is_revert):
-    site = Site(tmp_path)
-    assert run(site, checkout := site.laptop.commit(listing(FOUR)).push())["verdict"] == "whole"
-    result = run(site, revert(checkout) if is_revert else checkout.switch("old", site.first))
-    assert is_behind(result)
-    assert "safe.directory" in str(result["findings"])
-    assert ("git pull" if run is Site.by_hand else "Install the schedule again") in str(result["findings"])
-    foreign_owner.write_text(f"[safe]\ndirectory = {checkout.path}")
-    run(site, checkout.switch("main").commit(listing(FOUR | FIVE)).push())
-    assert name(5) in pruned(run(site, revert(checkout)))
-
-
-@runs
-@pytest.mark.usefixtures("foreign_owner")
-def test_new_list_in_a_refused_checkout_needs_no_confirmation(tmp_path, run):
-    site = Site(tmp_path)
-    run(site, site.laptop.commit(listing(FOUR)).push())
-    assert pruned(run(site, site.laptop.commit(listing(FOUR - {name(2)})))) == [name(2)]
-
-
-def test_merge_ends_the_warning_that_advises_it(tmp_path):
-    site = Site(tmp_path)
-    result = site.by_hand(checkout := add_on_a_branch(site).switch("main").pull())
-    assert "merge the branch" in str(result["findings"])
-    checkout.git("merge", "four")
-    assert site.by_hand(checkout)["verdict"] == "whole"

@@ -7,7 +7,6 @@ from copy import deepcopy
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.list_order import GivenList
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.advance import advance
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import (
@@ -35,8 +34,8 @@ def clock(seconds):
 
 
 def own_list(discovery, copy=LAPTOP, **fields):
-    given = GivenList(discovery.names, copy.key, is_whole=discovery.status == "complete", is_schedule=copy.is_schedule)
-    return OwnList(copy, given, (True,), copy.key)._replace(**fields)
+    is_whole = discovery.status == "complete"
+    return OwnList(copy, discovery.names, copy.key, f"query of {copy.key}", is_whole, copy.key)._replace(**fields)
 
 
 def discover(state, discovery, at=0.0, run=RUN, own=None, **fields):

@@ -13,17 +13,19 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.kn
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
     Eviction,
     MemberProcess,
+    Removal,
     Replica,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 
 from ..._planner.plans import discovered, listing, mesh, name, names, table
-from .readings import POLICY, WALL, discover, observe, own_list
+from .readings import POLICY, WALL, observe, own_list
 
 WEEK = 7 * 86400
 OUT, BACK = mesh((1, 2)), replace(mesh((1, 2, 3)), incarnations={name(3): "first"})
 PROCESS, EVICTION = MemberProcess("first", None, None, WALL), Eviction("first", WALL, False)
-EVERYTHING = KnownNode("listed", "place", MemberProcess("", "192.0.2.1", None), True, True, PROCESS, EVICTION)
+ADDRESS = MemberProcess("", "192.0.2.1", None)
+EVERYTHING = KnownNode("listed", "place", ADDRESS, True, frozenset("a"), "written", True, PROCESS, EVICTION)
 READ_ONLY = Run(POLICY, is_read_only=True)
 
 
@@ -35,7 +37,7 @@ def knowing(record, key=None, **fields):
     ("observation", "expected"),
     [
         pytest.param(BACK, EVERYTHING, id="a member"),
-        pytest.param(OUT, KnownNode(process=PROCESS, eviction=EVICTION), id="no member"),
+        pytest.param(OUT, KnownNode(was_listed=True, process=PROCESS, eviction=EVICTION), id="no member"),
         pytest.param(Observation({}), EVERYTHING, id="no answer"),
         pytest.param(mesh((4, 5)), EVERYTHING, id="only unlisted nodes answer"),
     ],
@@ -112,8 +114,15 @@ def test_eviction_ends_when_the_node_should_be_a_member_again(stored, observatio
     assert bool(state.known_nodes.evictions) == stays
 
 
-def test_superseded_list_does_not_excuse_a_node_that_is_back():
-    old = own_list(discovered(1, 2, 3), ProjectCopy("colleague"))
-    state = discover(discover(knowing(KnownNode(eviction=EVICTION)), discovered(1, 2, 3), own=old), discovered(1, 2, 3))
-    state = discover(state, discovered(1, 2), 1)
-    assert observe(state, discovered(1, 2, 3), BACK, own=old).known_nodes.evictions
+@pytest.mark.parametrize("is_schedule", [False, True])
+def test_old_list_of_a_schedule_does_not_excuse_a_node_that_is_back(is_schedule):
+    old = own_list(discovered(1, 2, 3), ProjectCopy("old", is_schedule=is_schedule))
+    state = knowing(KnownNode(eviction=EVICTION), removed={name(3): Removal(WALL, "laptop", "")})
+    assert bool(observe(state, discovered(1, 2, 3), BACK, own=old).known_nodes.evictions) == is_schedule
+
+
+def test_record_under_a_members_name_in_the_source_lasts_while_it_is_a_member():
+    dropped = KnownNode(dropped_by=frozenset("a"))
+    known = KnownNodes({table("abc").member_key("c"): KnownNode(listed_as="host c"), "host c": dropped})
+    for members, expected in (("abc", dropped), ("ab", KnownNode())):
+        assert observe(State(known_nodes=known), listing("ab"), table(members)).known_nodes.get("host c") == expected

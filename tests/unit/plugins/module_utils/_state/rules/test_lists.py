@@ -8,15 +8,14 @@ from dataclasses import replace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.revision import REFUSED
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.node_lists import NodeList
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.list_owners import find_foreign_nodes
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.lists import find_rivals
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.pods import find_rivals
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy, Run
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
     ListOwner,
     MemberProcess,
+    NodeList,
     Replica,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
@@ -65,20 +64,6 @@ def test_disputed_list_claims_its_nodes_but_is_not_stored_and_times_no_absence(o
     state = discover(State(replicas={"other": other}), AB, own=as_pod(AB))
     assert (bool(find_rivals(state)), not state.node_lists, state.polls.last is None) == (is_rival,) * 3
     assert state.nodes.keys() == {"a", "b"}
-
-
-def test_checkout_that_git_refuses_stores_no_commit():
-    own = own_list(AB)
-    (stored,) = discover(State(), AB, own=own._replace(given=own.given._replace(revision=REFUSED))).node_lists
-    assert (stored.commits, stored.base, stored.copies) == ((), None, ("laptop",))
-
-
-def test_superseded_list_does_not_pass_for_its_twins():
-    old = own_list(listing("abc"), ProjectCopy("old"))
-    state = discover(discover(discover(State(), listing("abc"), own=old), listing("abc")), AB)
-    state = discover(state, listing("abc"), own=old._replace(given=old.given._replace(twins="twins")))
-    assert state.node_lists[-1].names == {"a", "b"}
-    assert not any("twins" in one.copies for one in state.node_lists)
 
 
 def owner(entries, installation="", source_id="other", label="other"):

@@ -37,15 +37,6 @@ def test_node_counts_as_once_listed_from_its_omission_until_it_is_listed_again()
         assert find_once_listed(state, mesh((1, 2, 3))) == expected
 
 
-@pytest.mark.parametrize("is_superseded", [False, True])
-def test_node_that_only_a_superseded_list_has_is_no_guest_after_that_run_has_reconnected_it(is_superseded):
-    full, short, old = discovered(1, 2, 3), discovered(1, 2), ProjectCopy("old")
-    state = discover(discover(State(), full, own=own_list(full, old)), full)
-    state = observe(discover(state, short, 1), short, mesh((1, 2)), 1)  # the node has been removed and forgotten
-    state = discover(state, full, 2, own=own_list(full, old) if is_superseded else None)
-    assert find_once_listed(state, mesh((1, 2, 3))) == (names(3) if is_superseded else set())
-
-
 def test_node_that_has_left_is_not_once_listed_although_it_is_still_claimed():
     state = discover(discover(State(), discovered(1, 2, 3)), discovered(1, 2), 1)
     state = discover(observe(state, discovered(1, 2), mesh((1, 2))), discovered(1, 2), 2)
@@ -182,9 +173,8 @@ def test_second_reading_of_the_same_cluster_changes_nothing():
 
 def test_each_fact_survives_the_stored_form_and_a_merge():
     process = MemberProcess("7", "192.0.2.1", 4370)
-    whole = KnownNode(
-        "listed", "place", process._replace(incarnation=""), True, True, process, Eviction("7", 1.0, True)
-    )
+    address, eviction = process._replace(incarnation=""), Eviction("7", 1.0, True)
+    whole = KnownNode("listed", "place", address, True, frozenset("a"), "written", True, process, eviction)
     merged = KnownNodes({"a": KnownNode(listed_as="older")})
     for field, fact in whole._asdict().items():
         one = State(known_nodes=KnownNodes({"a": KnownNode(**{field: fact})}))
