@@ -169,6 +169,40 @@ def test_full_quota_is_not_reported_as_a_missing_permission(api, memory):
     assert "RBAC" not in " ".join(runs.warnings)
 
 
+@pytest.mark.parametrize(
+    "variables",
+    [
+        pytest.param({"SELFHEAL_CLUSTER_TRIAL": "true"}, id="host"),
+        pytest.param(
+            {
+                "SELFHEAL_CLUSTER_TRIAL": "true",
+                "SELFHEAL_CLUSTER_SCHEDULE": "a",
+                "KUBERNETES_SERVICE_HOST": "127.0.0.1",
+            },
+            id="pod",
+        ),
+        pytest.param({"JOB_ID": "1", "AWX_HOST": "awx", "SELFHEAL_CLUSTER_AWX_LAUNCH": '{"is_trial": true}'}, id="AWX"),
+    ],
+)
+def test_trial_writes_nothing_and_finds_out_whether_runs_can_write(api, memory, monkeypatch, variables):
+    def try_project(**options):
+        runs = five(memory, **options)
+        with monkeypatch.context() as patched:
+            for name, value in variables.items():
+                patched.setenv(name, value)
+            return runs.inspect(FIVE[:3])["memory"]["lasts"], " ".join(runs.open_state().problems)
+
+    five(memory).converge(FIVE)
+    before = api.write("GET", "configmaps", None, NAME)
+    assert try_project() == try_project(topology="new") == (True, "")
+    assert api.write("GET", "configmaps", None, NAME) == before
+    assert api.send("GET", f"/api/v1/namespaces/{api.namespace}/configmaps/selfheal-state-new", b"").status == 404
+
+    api.write("POST", "resourcequotas", None, body={"metadata": {"name": "few"}, "spec": {"hard": {"configmaps": "0"}}})
+    wait_until(lambda: "exceeded quota" in try_project(topology="new")[1], 60, "the quota")
+    assert try_project() == (True, "")
+
+
 def test_holder_that_has_slept_sends_nothing_until_other_runs_see_its_lease_again(memory, relay, monkeypatch):
     monkeypatch.setattr(lease, "RENEWAL_INTERVAL", 3600)
     monkeypatch.setattr(lease, "_read_clocks", lambda: (time.monotonic(), time.time() + relay.ahead))

@@ -6,7 +6,6 @@
 import logging
 import os
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 
 from .._io.awx_job import USE_STATE_OF_SCHEDULE, current_awx_job
 from .._model.errors import RoundAborted
@@ -34,13 +33,13 @@ from .safeguards.prune_budget import PruneBudget
 from .storage.backend import Lock, StateBackend, StateError
 from .storage.clock import ClockReading, iso_time, now
 from .storage.definitions import read_definition
-from .storage.directory import check_directory, check_free_space
+from .storage.directory import check_free_space
 from .storage.jobs import (
     SCHEDULE_VARIABLE,
     RunContext,
     detect_run_context,
     ends_with_container,
-    topologies_to_make_current,
+    is_trial,
 )
 from .storage.known_nodes import KnownNode, KnownNodes
 from .storage.known_schedules import describe_for_record
@@ -63,6 +62,7 @@ class TopologyState:
     ``converges``: whether the run may change the cluster.
     ``why_temporary``: in a one-off job whose state ends with its container, a message that has the fix.
     ``must_last``: whether the run may change the cluster only while it can read a lasting state.
+    ``would_last``: in a trial, which stores nothing, whether the state of the scheduled runs lasts.
 
     :param backend: without one, the state ends with the process.
     :param lock_timeout: seconds to wait for another run that is changing the cluster.
@@ -80,7 +80,7 @@ class TopologyState:
     ) -> None:
         self.findings: list[Finding] = []
         self.lock_timeout = lock_timeout
-        self.converges = self.must_last = False
+        self.converges = self.must_last = self.would_last = False
         self.store = StateStore(topology.name, backend, clock, self.warn)
         self.why_temporary = self._describe_temporary_state(backend, context.job)
         self.lock = backend.create_lock() if backend else Lock()
@@ -130,7 +130,7 @@ class TopologyState:
             **describe_for_record(self.pause.cluster, discovery),
             "folder": None if self.store.is_remote else self.location,
             "location": self.location,
-            "lasts": self.lasts,
+            "lasts": self.lasts or self.would_last,
             "scheduled": None if state.scheduled is None else iso_time(now.to_unix_time(state.scheduled)),
             "schedule_version": state.schedule_version,
             "missing": {name: iso_time(now.to_unix_time(one.since)) for name, one in absences.items() if one},
@@ -200,14 +200,15 @@ def open_state(
     must_last = bool(awx_job and awx_job.needs_lasting_state and not is_off)
     context = RunContext("" if loops and not must_last else job, converges and is_scheduled)
     copy = identify_copy(cluster_file, is_scheduled, loops)
-    if (to_make_current := topologies_to_make_current()) is not None:
-        state = _open_state_for_trial(topology, backend, copy, topology.name in to_make_current)
+    state = TopologyState(topology, backend, lock_timeout, context, clock, copy)
+    if is_trial():
+        state = _copy_state_for_trial(state, topology, copy)
         state.pause = PauseSwitch(state.store, cluster, neighbours)
-        if not job and (backend or memory is not None):  # a pod's trial may lack a volume
+        may_lack_volume = bool(job) and not awx_job and not (backend and backend.is_remote)
+        if not may_lack_volume and (backend or memory is not None):
             for finding in _check_place(backend, memory is None) if backend else findings:
                 state.warn(finding)
         return state
-    state = TopologyState(topology, backend, lock_timeout, context, clock, copy)
     state.pause, state.converges = PauseSwitch(state.store, cluster, neighbours), converges
     state.must_last = must_last
     state.store.label = cluster.label if cluster.is_confirmed else ""
@@ -223,32 +224,25 @@ def _check_place(backend: StateBackend, is_default: bool) -> list[Finding]:
     """Return why scheduled runs could not use the state. Nothing is written."""
     schedule = os.environ.get(SCHEDULE_VARIABLE)
     try:
-        if not backend.is_remote:
+        is_in_home = backend.location.startswith((f"{HOMES}-{schedule}/", f"{HOMES}/{schedule}/"))
+        if not backend.is_remote and (is_default or is_in_home):  # the role creates these after the trial
             check_free_space(backend.location)
-        if is_default or backend.location.startswith((f"{HOMES}-{schedule}/", f"{HOMES}/{schedule}/")):
-            return []  # the role creates these after the trial
-        if not backend.is_remote:
-            check_directory(backend.location)
-        backend.read(backend.clock())
+        else:
+            backend.read(backend.clock())
+            backend.check_writable()
     except StateError as error:
         return [error.to_finding("Scheduled runs need that state to remove members and to obey a pause")]
     return []
 
 
-def _open_state_for_trial(
-    topology: Topology, backend: StateBackend | None, copy: ProjectCopy, makes_current: bool
-) -> TopologyState:
-    """Return a state that has only the stored lists, names and pause. It is written only to store the trial's list."""
-    state = TopologyState(topology, backend if makes_current else None, copy=copy)
-    if backend and not makes_current:
-        backend.warn = lambda _finding: None
-        with suppress(StateError):  # a trial may lack the schedule's volume
-            own, stored = state.store.state, backend.read(backend.clock()) or state.store.state
-            own.node_lists, own.aliases, own.pause = stored.node_lists, stored.aliases, stored.pause
-            listed = KnownNodes(dict.fromkeys(stored.nodes.keys() - stored.unlisted.keys(), KnownNode(was_listed=True)))
-            # Former members are not probed.
-            records = {
-                key: one._replace(process=None, eviction=None) for key, one in stored.known_nodes.records.items()
-            }
-            own.known_nodes = listed.merge(KnownNodes(records))
+def _copy_state_for_trial(opened: TopologyState, topology: Topology, copy: ProjectCopy) -> TopologyState:
+    """Return a state without a back end, which has only the stored lists, names and pause."""
+    state = TopologyState(topology, copy=copy)
+    state.would_last = opened.lasts
+    own, stored = state.store.state, opened.store.state
+    own.node_lists, own.aliases, own.pause = stored.node_lists, stored.aliases, stored.pause
+    listed = KnownNodes(dict.fromkeys(stored.nodes.keys() - stored.unlisted.keys(), KnownNode(was_listed=True)))
+    # Former members are not probed.
+    records = {key: one._replace(process=None, eviction=None) for key, one in stored.known_nodes.records.items()}
+    own.known_nodes = listed.merge(KnownNodes(records))
     return state

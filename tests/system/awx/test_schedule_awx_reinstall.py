@@ -80,7 +80,9 @@ def test_schedule_heals_after_a_wrong_password_and_a_copy_for_staging(
         schedule.fails("the trial run failed", secrets={"ANSIBLE_VAULT_PASSWORD": ANOTHER})
         schedule.fails("another schedule_name", awx_project_url="https://git.test/staging.git")
         assert _snapshot(schedule) == before
+        assert list(Path(schedule.volume).rglob("state.json")) == [], "no trial has stored its nodes"
         (job,) = jobs.launch("selfheal")
+        assert len(list(Path(schedule.volume).rglob("state.json"))) == 1
         assert (job.status, is_whole(nodes[:2])) == ("successful", True), job.output
         assert schedule.runs("--check") == schedule.runs() == []
 

@@ -15,7 +15,7 @@ SCHEDULE_VARIABLE = "SELFHEAL_CLUSTER_SCHEDULE"
 """The role ``schedule`` sets this environment variable to the schedule's name."""
 INVENTORIES_VARIABLE = "SELFHEAL_CLUSTER_INVENTORY_SOURCES"
 _TRIAL_VARIABLE = "SELFHEAL_CLUSTER_TRIAL"
-"""The role sets this in a trial: ``make_current:``, and the topologies whose list the trial makes current, if any."""
+"""The role sets this in a trial, except in AWX."""
 _CRONJOB_POD = re.compile(r".+-[0-9]{8}-[a-z0-9]{5}|(?=.{63}$).+-[0-9]{5,8}[a-z0-9]{5}")
 """A CronJob names each Job after the minutes since 1970. In a pod's name, that is cut to 58 characters."""
 _MOUNTS = "/proc/self/mountinfo"
@@ -45,10 +45,10 @@ def detect_run_context() -> RunContext:
     return RunContext("", is_scheduled)
 
 
-def topologies_to_make_current() -> list[str] | None:
-    """Return the topologies whose list this trial makes current, or None if this run is not a schedule's trial."""
-    value = os.environ.get(_TRIAL_VARIABLE)
-    return None if value is None else value.partition(":")[2].split(",")
+def is_trial() -> bool:
+    """Return True in the run with which the role ``schedule`` tries a project."""
+    job = current_awx_job()
+    return _TRIAL_VARIABLE in os.environ or bool(job and job.is_trial)
 
 
 def describe_run_with_variable(topology: str, operation: str) -> str:

@@ -9,14 +9,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..._io.awx_job import current_awx_job
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.options import Topology
 from . import schedules
 from .definitions import defines_topology, read_definition
 from .directory import find_directories_by_name, list_directories_by_source
 from .identity import hash_sources
-from .jobs import topologies_to_make_current
+from .jobs import is_trial
 from .namesakes import ListedCluster, read_state_if_possible
 from .sameness import ClusterDescription, Likeness, compare_clusters
 from .schedules import ScheduleRecord
@@ -104,10 +103,7 @@ def find_folders_of_schedule(name: str, topology: str) -> list[str] | None:
 
 def describe_for_record(cluster: ListedCluster, discovery: Discovery | None) -> Any:
     """Return the key that a schedule's trial adds to the result key ``memory``. Other runs add none."""
-    job = current_awx_job()
-    if topologies_to_make_current() is None and not (job and job.is_trial):
-        return {}
-    return {TRIAL_KEY: describe_topology(cluster.topology, discovery)}
+    return {TRIAL_KEY: describe_topology(cluster.topology, discovery)} if is_trial() else {}
 
 
 def describe_topology(topology: Topology, discovery: Discovery | None) -> dict[str, Any]:

@@ -180,13 +180,48 @@ def test_trial_on_a_host_checks_the_state_that_a_topology_names(tmp_path, monkey
     (tmp_path / "shared").mkdir()
     (tmp_path / "shared").chmod(0o777)
     monkeypatch.setenv("SELFHEAL_CLUSTER_SCHEDULE", "heal")
-    monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "make_current:")
+    monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "true")
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     problems = open_state(topology, memory).problems
     assert [bool(re.search(problem or "", one)) for one in problems] == [True] * bool(problem), problems
     assert not (tmp_path / "new").exists()
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")  # a pod's trial may lack the schedule's volume
-    assert open_state(topology, memory).problems == []
+    assert open_state(topology, memory).problems == (problems if memory.startswith("kubernetes") else [])
+
+
+@pytest.fixture
+def awx_trial(monkeypatch):
+    """Return a function that makes the current AWX job a trial."""
+    return lambda: monkeypatch.setenv("SELFHEAL_CLUSTER_AWX_LAUNCH", json.dumps({"is_trial": True}))
+
+
+@pytest.mark.parametrize("has_volume", [True, False])
+def test_trial_in_awx_writes_nothing_and_knows_whether_the_state_lasts(tmp_path, job, awx_trial, has_volume):
+    job(1, f"2 1 8:1 /srv {tmp_path} rw - ext4 /dev/sda1 rw" * has_volume)
+    awx_trial()
+    runs = RunsWithMemory(str(tmp_path / "state"), Cluster(FIVE))
+    assert (runs.inspect(FIVE)["memory"]["lasts"], runs.warnings) == (has_volume, [])
+    assert not (tmp_path / "state").exists()
+
+
+def test_trial_in_awx_leaves_a_state_as_it_is_and_sees_its_pause(tmp_path, job, awx_trial):
+    job(1)
+    production = RunsWithMemory(str(tmp_path / "state"), Cluster(FIVE))
+    production.converge(FIVE)
+    production.open_state().pause.set_or_clear_pause(Pause(production.clock.now.wall + 600))
+    before = {one: one.read_bytes() for one in (tmp_path / "state").rglob("*.*")}
+    awx_trial()
+    staging = RunsWithMemory(str(tmp_path / "state"), Cluster(names(6, 7)), production.clock)
+    assert staging.inspect(names(6, 7))["memory"]["paused"]
+    assert {one: one.read_bytes() for one in (tmp_path / "state").rglob("*.*")} == before
+
+
+def test_trial_in_awx_reports_a_directory_that_cannot_be_written(tmp_path, job, awx_trial):
+    job(1)
+    awx_trial()
+    (tmp_path / "file").touch()
+    (problem,) = RunsWithMemory(str(tmp_path / "file/state"), Cluster(FIVE)).open_state().problems
+    assert "cannot write to" in problem
 
 
 @pytest.mark.parametrize(
@@ -196,7 +231,7 @@ def test_trial_on_a_host_checks_the_state_that_a_topology_names(tmp_path, monkey
 def test_trial_on_a_host_reports_a_full_disk(tmp_path, monkeypatch, blocks, inodes, is_full):
     monkeypatch.setattr(os, "geteuid", lambda: 1000)  # root may use the reserved blocks
     topology = Runs(tmp_path / "other", Cluster(FOUR)).topology
-    monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "make_current:")
+    monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "true")
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     disk = os.statvfs_result((4096, 4096, blocks[0], 5, blocks[1], inodes[0], 5, inodes[1], 0, 255))
     monkeypatch.setattr(os, "statvfs", lambda _path: disk)
