@@ -18,14 +18,9 @@ from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
 from ..plugin_utils._inventory.machines import describe_machines
 from ..plugin_utils._report.check import Criteria
-from ..plugin_utils._report.host_outcomes import (
-    custom_stats,
-    failed_task_result,
-    host_result,
-    host_results,
-    removals_for_approval,
-)
+from ..plugin_utils._report.host_outcomes import custom_stats, failed_task_result, host_result, host_results
 from ..plugin_utils._report.places import Project
+from ..plugin_utils._report.proposals import removals_for_approval
 from ..plugin_utils._report.terminal import show_check, show_pause, show_table
 from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.trial import wants_artifact
@@ -60,7 +55,8 @@ class ActionModule(ActionBase):
             show_pause(variables["pause_result"], variables, self._task.check_mode)
             return {"changed": False}
         if options["step"] == "removals":
-            return removals_for_approval(host_results(variables["ansible_play_hosts"], variables["hostvars"]))
+            results = host_results(variables["ansible_play_hosts"], variables["hostvars"])
+            return removals_for_approval(results, variables)
         step = self._run_all_topologies if options["step"] in _COMMANDS else self._report_topologies
         return {"changed": False, **step(options, variables)}
 

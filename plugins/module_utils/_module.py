@@ -13,6 +13,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ._config.argument_errors import describe_argument_errors
 from ._config.argument_spec import top_level_spec
 from ._config.secret_options import find_secret_options, mask_options
+from ._io.awx_advice import adapt_advice
 from ._io.debug_log import capture_log
 from ._io.secrets import mask
 from ._model.errors import ClusterError, ErrorWithModuleResult, MissingLibraryError, add_topology_prefix
@@ -68,11 +69,15 @@ class CommandResult(NamedTuple):
 def execute_command(command: Command, request: CommandRequest) -> CommandResult:
     """Run a module's implementing function and return its result. Errors are returned in the result, not raised."""
     if request.verbosity < DEBUG_VERBOSITY:
-        return _run_catching_errors(command, request)
+        return _with_advice_for_awx(_run_catching_errors(command, request))
     with capture_log(request.topology, request.mask_secrets) as captured:
-        result = _run_catching_errors(command, request)
+        result = _with_advice_for_awx(_run_catching_errors(command, request))
     values, warnings = result.returned
     return result._replace(returned=ModuleResult({**values, "debug_log": captured.captured_lines()}, warnings))
+
+
+def _with_advice_for_awx(result: CommandResult) -> CommandResult:
+    return result._replace(returned=ModuleResult(*adapt_advice(result.returned)), problem=adapt_advice(result.problem))
 
 
 def _run_catching_errors(command: Command, request: CommandRequest) -> CommandResult:

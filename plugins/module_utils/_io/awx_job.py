@@ -48,21 +48,36 @@ class AwxJob(NamedTuple):
         """Whether the job proposes the removals that the schedule's jobs refuse."""
         return bool(self.templates and self.template == f"{self.templates.get('converge')} preview removals")
 
-    def describe_converge(self, topology: str = "", operation: str = "converge", variable: str = "") -> str:
+    @property
+    def awaits_approval(self) -> bool:
+        """Whether the next step of the job's workflow is the approval of the job's proposal."""
+        return bool(self.templates and self.is_preview and self.workflow == self.templates.get("remove"))
+
+    def describe_converge(self, topology: str = "", operation: str = "converge", argument: str = "") -> str:
         """Return the instruction that starts the playbook ``converge`` from AWX.
 
-        :param operation: the value of ``schedule_awx_operations`` whose template does what is needed.
-        :param variable: the extra variable that does the same in a template of the user's own.
+        :param operation: the value of ``schedule_awx_operations`` whose template does what is needed, if one does.
+        :param argument: the value of ``-e`` that does the same on the command line.
         """
-        limit = f" with the limit {topology}" if topology else ""
-        if not self.templates:
-            extra = f" and the extra variable {variable}" if variable else ""
-            return f"launch a job template of selfheal.cluster.converge{limit}{extra}"
-        if operation == "remove" and self.is_preview and self.workflow == self.templates.get(operation):
-            return "approve the request that this workflow makes next"
+        given = [f"the limit {topology}"] if topology else []
+        if not (self.templates and operation):
+            own = self.templates and f'copy of the template "{self.templates["converge"]}"'
+            given += [f"the extra variables {format_variables(argument)}"] if argument else []
+            launch = f"launch a {own or 'job template of selfheal.cluster.converge'}"
+            needs = f'. The {"copy" if own else "template"} needs "Prompt on launch" for {"both" if argument else "it"}'
+            return f"{launch} with {' and '.join(given)}{needs}" if given else launch
+        kind = "workflow" if operation == "remove" else "template"
+        given += [f"the members {argument.partition('=')[2]}"] if operation == "remove" else []
+        settings = f" with {' and '.join(given)}" if given else ""
         if operation in self.templates:
-            return f'launch the template "{self.templates[operation]}"{limit}'
-        return f"add {operation} to schedule_awx_operations, apply the role, and launch the new template{limit}"
+            return f'launch the {kind} "{self.templates[operation]}"{settings}'
+        return f"add {operation} to schedule_awx_operations, apply the role, and launch the new {kind}{settings}"
+
+
+def format_variables(argument: str) -> str:
+    """Return a value of ``-e`` as JSON, because AWX does not accept ``name=value``."""
+    name, _equals, value = argument.partition("=")
+    return argument if argument.startswith("{") else json.dumps({name: value}, ensure_ascii=False)
 
 
 def export_awx_launch(variables: Mapping[str, Any]) -> None:

@@ -21,6 +21,7 @@ from ...module_utils._model.results import OverrideResult
 from .lines import TableLine
 from .markup import format_time
 from .places import inventory_arguments
+from .proposals import propose_removals
 from .topology_result import TopologyResult, latest_results_by_name
 from .words import NOTICE
 
@@ -68,12 +69,12 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
         keys = [key for key in keys if names.get(key, key) not in overridden]
         if keys and not is_deploy:
             members = result.abbreviate_display_names(names.get(key, key) for key in keys)
-            how = _describe_run(result.topology, variables, f"converge_remove={','.join(keys)}", "remove")
+            how = _describe_removal(keys, result, variables)
             yield TableLine(make_printable(f"To remove {members} from {result.topology} now, {how}"), NOTICE)
         guests = [key for key in result.data["removable"] if key in result.guests and _PLAIN_NAME.fullmatch(key)]
         if guests and not is_deploy:
             members = f"the guest{'s' * (len(guests) > 1)} {result.abbreviate_display_names(guests)}"
-            how = _describe_run(result.topology, variables, f"converge_remove={','.join(guests)}", "")
+            how = _describe_removal(guests, result, variables)
             yield TableLine(make_printable(f"To remove {members} from {result.topology}, {how}"), NOTICE)
         for one in result.data["overrides"] if not is_deploy else ():
             how = _describe_run(result.topology, variables, one["variables"], "")
@@ -127,9 +128,16 @@ def _describe_purpose(override: OverrideResult, result: TopologyResult) -> str:
     return f"{step} {result.topology} now{loss}{''.join(f', with driver_config.{key}' for key in switches)}"
 
 
+def _describe_removal(keys: Sequence[str], result: TopologyResult, variables: Mapping[str, Any]) -> str:
+    job = current_awx_job()
+    if job and job.awaits_approval and set(keys).issubset(propose_removals(result, variables)):
+        return "approve the request that this workflow makes next"
+    return _describe_run(result.topology, variables, f"converge_remove={','.join(keys)}", "remove")
+
+
 def _describe_run(topology: str, variables: Mapping[str, Any], extra: str, operation: str) -> str:
     """Return the instruction to run ``converge`` once. ``operation`` names the AWX template for that, if one exists."""
     if job := current_awx_job():
-        return (job if operation else job._replace(templates=None)).describe_converge(topology, operation, extra)
+        return job.describe_converge(topology, operation, extra)
     words = ["--limit", topology, "selfheal.cluster.converge", *(("-e", extra) if extra else ())]
     return f"run: {shlex.join(['ansible-playbook', *inventory_arguments(variables), *words])}"

@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads each topology's result from host variables, and converts it to Ansible task failures and custom stats."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._io.text import make_printable, truncate
 from ...module_utils._model.findings import Code, Finding
-from ...module_utils._model.plan import PRUNE
 from ...module_utils._model.reasons import Verdict
 from .._inventory.escaping import escape_templates
 from .check import OK, UNDETERMINED, Criteria, topology_exit_code
@@ -109,30 +108,3 @@ def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:
     }
     data = {"selfheal_cluster": topologies, **({FAILURES_ARTIFACT: failures} if failures else {})}
     return {"data": data, "per_host": False, "aggregate": True}
-
-
-def removals_for_approval(results: Sequence[TopologyResult]) -> dict[str, Any]:
-    """Return a task result that passes the removable members to a later job of a workflow, as ``converge_remove``.
-
-    ``removals`` describes them for the approver, and is also published for AWX's notifications.
-    The task fails if there are none, because a workflow can branch only on a job's success.
-    """
-    members = {one.topology: list(map(escape_templates, keys)) for one in results if (keys := one.awaiting_approval)}
-    if not members:
-        return {"failed": True, "msg": "No removal is waiting for approval"}
-    lines = [make_printable(line, " ") for one in results for line in _describe_removals(one)]
-    data = {"converge_remove": members, "selfheal_cluster_removals": list(map(escape_templates, lines))}
-    return {"removals": lines, "ansible_stats": {"data": data, "per_host": False, "aggregate": False}}
-
-
-def _describe_removals(one: TopologyResult) -> Iterator[str]:
-    """Yield the name of each removable member, why it would leave, and why no run has removed it."""
-    names = {member["id"]: member["name"] for member in one.table.members} if one.table else {}
-    refusals = {row.node: row.reason for row in one.refused if row.action == PRUNE}
-    for key in one.awaiting_approval:
-        name = names.get(key, key)
-        facts = [f"ID {key}"] if key != name else []
-        facts.append("still listed by the source" if name in one.desired else "not listed by the source")
-        facts += ["unreachable"] if name in one.unreachable else []
-        facts += [f"refused as {refusals[name]}"] if name in refusals else []
-        yield f"{one.display_name(name)} from {one.topology} ({', '.join(facts)})"

@@ -137,6 +137,8 @@ class RollingProgress:
             # The next job runs in another container, from where it cannot see that this job has ended.
             options.append("rolling_take_over=true (choose true to continue the maintenance)" if until else "")
         given = " and ".join(filter(None, options))
+        if given and job and not job.templates:
+            given += '. The template needs a survey or "Prompt on launch" for variables'
         return make_printable(
             f"{self.summarize_stop()}. {state}To resume, fix the cause and {again}{given and f' with {given}'}"
         )

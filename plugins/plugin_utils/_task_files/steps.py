@@ -14,6 +14,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._drivers.tasks import TaskDriver, TaskFileRunner, parse_observation
+from ...module_utils._io.awx_advice import adapt_advice
 from ...module_utils._io.secrets import mask
 from ...module_utils._model.errors import RoundAborted, RoundError
 from ...module_utils._model.nodes import Discovery, Node
@@ -101,8 +102,10 @@ def next_step(
     except RoundError as error:
         problem = f"topology {topology.name!r}: {error}"
         failed = {**_without_timings(error.result), "failed": True, "msg": problem}
-        return ModuleResult({"step": FAIL, "msg": problem, "result": failed}, error.warnings)
-    return ModuleResult({"step": END, "result": {**_without_timings(values), "failed": False}}, warnings)
+        last, warnings = {"step": FAIL, "msg": problem, "result": failed}, error.warnings
+    else:
+        last = {"step": END, "result": {**_without_timings(values), "failed": False}}
+    return ModuleResult(adapt_advice(last), adapt_advice(warnings))
 
 
 def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:

@@ -494,8 +494,8 @@ argument_specs:
           - What operators can launch by hand, with the image, the credentials and the state of the schedule.
           - V(status), V(pause) and V(rolling) are job templates with surveys. Each needs a playbook of its name, such as
             C(status.yml), beside O(schedule_awx_playbook).
-          - V(remove) is a workflow that removes members after a person's approval. It needs C(preview_removals.yml), and
-            includes V(status).
+          - V(remove) is a workflow that removes members after a person's approval. Its survey takes the place of
+            C(converge_remove). It needs C(preview_removals.yml), and includes V(status).
           - V(clear_holds) is a job template that runs O(schedule_awx_playbook) with C(converge_clear_holds=true).
         type: list
         elements: str

@@ -24,6 +24,8 @@ _FIELDS = {
     "Overwrite variables": "overwrite_vars",
     "Cache timeout (seconds)": "update_cache_timeout",
     "Source variables": "source_vars",
+    "Limit, Prompt on launch": "ask_limit_on_launch",
+    "Variables, Prompt on launch": "ask_variables_on_launch",
 }
 """The API's field for each label in AWX's forms, where the two differ."""
 _CHOICES = {"Git": "git", "Sourced from a Project": "scm", "Minute": "MINUTELY", "on": True}

@@ -102,7 +102,8 @@ class Jobs:
         self._update(self._controller.one("inventory_sources", source_path=path), environment)
 
     def _update(self, source: Mapping[str, Any], environment: Mapping[str, str]) -> None:
-        root = self._runner_directory(source["source_project"])
+        # In AWX, each update imports the same path of the cluster file, which identifies the schedule's node list.
+        root = self._runner_directory(source["source_project"], f"update_{source['source_project']}")
         given = {**source_environment(source), **environment}
         env = {
             "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True",
@@ -179,14 +180,20 @@ class Jobs:
         notify_of_job(self._controller, template, stored)
         return replace(job, id=stored["id"])
 
-    def launch_workflow(self, name: str, approve: Callable[[Job], bool], limit: str = "") -> list[Job]:
+    def launch_workflow(
+        self, name: str, approve: Callable[[Job], bool], limit: str = "", answer: str = ""
+    ) -> list[Job]:
         """Run a workflow and return its jobs.
 
         :param approve: called with the previous job at each approval step. False ends the workflow.
         :param limit: the limit for each job.
+        :param answer: the answer to the survey's only question. It overrides an artifact of the same name.
         """
         templates = {template["id"]: template for template in self._controller.all("job_templates")}
         workflow = self._controller.one("workflow_job_templates", name=name)
+        answers = {question["variable"]: answer for question in _questions(workflow)}
+        assert answers or not answer, "AWX would ignore an answer without a survey"
+        check_answers(_questions(workflow), answers)
         nodes = self._controller.all("workflow_job_template_nodes")
         later = {number for node in nodes for edge in _EDGES.values() for number in node.get(edge, [])}
         (next_one,) = {node["id"] for node in nodes if node["workflow_job_template"] == workflow["id"]} - later
@@ -198,7 +205,8 @@ class Jobs:
             if template := templates.get(node["unified_job_template"]):
                 prompts = {key: node[key] for key in ("job_type", "job_slice_count") if node.get(key)}
                 template = {**template, "launch_type": "workflow", "workflow": name}
-                jobs += self._launch(template, {**node["extra_data"], **artifacts}, {"limit": limit, **prompts})
+                variables = {**node["extra_data"], **artifacts, **answers}
+                jobs += self._launch(template, variables, {"limit": limit, **prompts})
                 artifacts |= jobs[-1].artifacts
                 succeeded = jobs[-1].status == "successful"
             else:
@@ -236,16 +244,18 @@ class Jobs:
         extra = {**json.loads(template["extra_vars"] or "{}"), **defaults, **template.get("extra_data", {})}
         extra |= {"awx_job_template_name": template["name"], "awx_job_launch_type": template["launch_type"]}
         extra |= {"awx_job_template_id": template["id"]}
-        extra |= {"awx_workflow_job_name": template["workflow"]} if "workflow" in template else {}
+        if "workflow" in template:
+            extra |= {"awx_workflow_job_name": template["workflow"], "awx_workflow_job_launch_type": self.launch_type}
         (root / "env" / "extravars").write_text(json.dumps(extra))
         (root / "env" / "envvars").write_text(json.dumps(env))
         arguments = ("--ident", "job", "--inventory", inventory, "--playbook", template["playbook"], "--quiet")
         self._run_command(root, {}, "ansible-runner", "run", root, *arguments)
         return _job(root / "artifacts" / "job")
 
-    def _runner_directory(self, project: int) -> Path:
+    def _runner_directory(self, project: int, name: str = "") -> Path:
         self._number += 1
-        root = self._directory / f"awx_{self._number}"
+        root = self._directory / (name or f"awx_{self._number}")
+        shutil.rmtree(root, ignore_errors=True)
         for part in ("inventory", "env", "artifacts", "home"):
             (root / part).mkdir(parents=True)
         (root / "home" / ".ansible.cfg").write_text(SLOW_POLLING)

@@ -64,6 +64,7 @@ DEFAULTS: dict[str, dict[str, Any]] = {
         **{"description": "", "enabled": True, "extra_data": {}, "limit": None, "inventory": None},
         **{"dtstart": "2026-01-01T00:00:00Z", "next_run": None},
     },
+    "workflow_job_templates": {"survey_enabled": False},
     "workflow_job_template_nodes": {"unified_job_template": None, "extra_data": {}},
 }
 

@@ -24,6 +24,7 @@ from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
 from tests.harness.schedule.awx import copy_example
 
 _URL = "https://git.example.net/clusters.git"
+_ADVISED_WORKFLOW = re.compile(r'launch the workflow "(.+?)" with the limit (\w+) and the members ([\w@.,]+)')
 _WEB = """  web:
     strategy: static
     config: {nodes: [%s]}
@@ -184,7 +185,7 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
             assert "a person must approve the removal by name" in " ".join(preview.output.split())
             assert "ansible-playbook" not in preview.output
             assert "now, approve the request that this workflow makes next" in preview.output
-            assert "launch the template" not in preview.output
+            assert "launch the workflow" not in preview.output
             assert is_whole(chat)
             _replace(file, f", {chat[2].name}", "")
             return True
@@ -215,10 +216,47 @@ def test_advised_workflow_removes_a_member_that_no_list_has_had(tmp_path: Path, 
         jobs.volume = tmp_path / "state"
         (job,) = jobs.launch("selfheal")
         assert job.artifacts["selfheal_cluster"]["chat"]["refused"] == {chat[2].name: "never_listed"}, job.output
-        ((workflow, limit),) = re.findall(r'launch the template "(.+?)" with the limit (\w+)', job.output)
+        assert "converge_remove" not in job.output
+        ((workflow, limit, _members),) = _ADVISED_WORKFLOW.findall(job.output)
         preview, last = jobs.launch_workflow(workflow, lambda _preview: is_whole(chat), limit)
         assert "refused as never_listed" in preview.output, preview.output
         assert (is_whole(chat[:2]), chat[2].peers()) == (True, set()), last.output
+
+
+@pytest.mark.long
+def test_advised_workflow_removes_a_guest_and_a_member_that_runs_or_waits(tmp_path: Path, controller: Awx) -> None:
+    with beams(4, basename="chat") as chat:
+        join(chat)
+        file = controller.repositories.setdefault(_URL, _repository(tmp_path, chat[:3])) / "chat.cluster.yml"
+        _replace(file, "    driver_config:", '    policy: {absent_for: 1h, scope: ["chat@*"]}\n    driver_config:')
+        _schedule(tmp_path, controller, {"schedule_awx_operations": ["remove"]})
+        jobs = Jobs(controller, tmp_path)
+        jobs.volume = tmp_path / "state"
+
+        def follow_advice(refused: dict[str, str]) -> None:
+            (job,) = jobs.launch("selfheal")
+            assert job.artifacts["selfheal_cluster"]["chat"]["refused"] == refused, job.output
+            assert "converge_remove" not in job.output
+            ((workflow, limit, members),) = _ADVISED_WORKFLOW.findall(job.output)
+            assert len(jobs.launch_workflow(workflow, lambda _preview: True, limit, members)) == 2
+
+        jobs.launch_workflow("selfheal remove", lambda _preview: pytest.fail("a guest needs no approval"))
+        follow_advice({})
+        assert (is_whole(chat[:3]), chat[3].peers()) == (True, set())
+
+        _replace(file, f", {chat[2].name}", "")
+        _replace(file, "absent_for", "prune_live: true, absent_for")
+        (job,) = jobs.launch("selfheal")
+        assert job.artifacts["selfheal_cluster"]["chat"]["refused"] == {chat[2].name: "not_yet"}, job.output
+        jobs.launch_workflow("selfheal remove", lambda _preview: pytest.fail("a delay needs no approval"))
+        preview, _status = jobs.launch_workflow("selfheal remove", lambda _preview: False, "chat", chat[0].name)
+        assert "is not a member that the source omits" in preview.output
+        (preview,) = jobs.launch_workflow("selfheal remove", lambda _preview: False, "chat", chat[2].name)
+        assert preview.artifacts["converge_remove"] == {"chat": [chat[2].name]}
+
+        _replace(file, "prune_live: true, ", "")
+        follow_advice({chat[2].name: "prune_live"})
+        assert (is_whole(chat[:2]), chat[2].peers()) == (True, set())
 
 
 def _run_operations(tmp_path: Path, controller: Awx) -> Callable[..., str]:

@@ -6,6 +6,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..._report.proposals import ANSWER_VARIABLE
 from .alerts import WATCHED_VARIABLE
 from .attachments import list_credentials
 from .options import CONVERGING, AwxOptions
@@ -27,6 +28,7 @@ SURVEYS = {
         _question("for", "How long? 0 ends the pause", required=True, default="1h"),
         _question("why", "Why?", default=""),
     ],
+    "remove": [_question(ANSWER_VARIABLE, "Members, separated by commas (default: all that await approval)")],
     # An answer is an extra variable, so a default would override what the project sets.
     "rolling": [
         _question("rolling_tasks", "The task file in the project", required=True),
@@ -64,7 +66,8 @@ def plan_operations(
     workflow = None
     if "remove" in options.operations:
         # The module reports a change whenever it gets an approval node.
-        workflow = {"notify": attach("remove"), "nodes": [] if _has_all_nodes(session) else _describe_nodes(options)}
+        nodes = [] if _has_all_nodes(session) else _describe_nodes(options)
+        workflow = {"notify": attach("remove"), "nodes": nodes, "survey": SURVEYS["remove"]}
     return {
         "templates": [
             {**_describe_template(session, part), "notify": attach(part)}

@@ -68,6 +68,8 @@
     description: "{{ __schedule_awx.mark }}"
     organization: "{{ __schedule_awx_ids.organization }}"
     ask_limit_on_launch: true
+    survey_enabled: true
+    survey_spec: "{{ {'name': '', 'description': '', 'spec': __schedule_awx_operations.workflow.survey} }}"
     notification_templates_approvals: "{{ __schedule_awx_operations.workflow.notify.approvals }}"
     notification_templates_error: "{{ __schedule_awx_operations.workflow.notify.error }}"
     workflow_nodes: "{{ __schedule_awx_operations.workflow.nodes or omit }}"

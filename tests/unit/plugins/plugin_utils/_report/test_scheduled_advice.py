@@ -8,13 +8,10 @@ import os
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE, export_awx_launch
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.vault import describe_missing_password
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import healing_lines, removal_lines
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import removals_for_approval
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.trial import explain_stateless_refusals
@@ -73,50 +70,6 @@ def test_remedy_for_a_missing_vault_password_fits_the_run(monkeypatch: pytest.Mo
 @pytest.fixture
 def awx_job(monkeypatch):
     monkeypatch.setattr(os, "environ", {**os.environ, "JOB_ID": "55", "AWX_HOST": "https://awx.example.net"})
-
-
-@pytest.mark.usefixtures("awx_job")
-@pytest.mark.parametrize(
-    ("templates", "advice"),
-    [
-        ({"converge": "heal", "remove": "heal remove"}, 'launch the template "heal remove" with the limit chat'),
-        ({"converge": "heal"}, "add remove to schedule_awx_operations"),
-        (None, f"with the limit chat and the extra variable converge_remove={NAMES[0]}"),
-    ],
-)
-def test_advice_in_an_awx_job_names_a_template(templates, advice):
-    export_awx_launch({"awx_job_launch_type": "manual", TEMPLATES_VARIABLE: templates})
-    (line,) = removal_lines([parse_result("chat", result([NAMES], removable=NAMES[:1]))], {})
-    assert advice in line.text
-    assert "ansible-playbook" not in line.text
-
-
-@pytest.mark.usefixtures("awx_job")
-@pytest.mark.parametrize(
-    ("template", "workflow", "advice"),
-    [
-        ("heal preview removals", "heal remove", "approve the request"),
-        ("heal preview removals", "", "launch the template"),
-        ("heal", "heal remove", "launch the template"),
-    ],
-)
-def test_only_the_preview_of_a_workflow_advises_to_approve(template, workflow, advice):
-    names = {"awx_job_template_name": template, "awx_workflow_job_name": workflow}
-    templates = {"converge": "heal", "remove": "heal remove"}
-    export_awx_launch({"awx_job_launch_type": "workflow", TEMPLATES_VARIABLE: templates, **names})
-    (line,) = removal_lines([parse_result("chat", result([NAMES], removable=NAMES[:1]))], {})
-    assert advice in line.text
-
-
-@pytest.mark.usefixtures("awx_job")
-def test_approval_workflow_does_not_propose_a_guest():
-    export_awx_launch({"awx_job_launch_type": "manual", TEMPLATES_VARIABLE: {"remove": "heal remove"}})
-    results = [parse_result("chat", result([NAMES], removable=NAMES[:2]))]
-    results[0].findings = [Finding("a guest", Code.GUESTS, nodes=(NAMES[1],))]
-    assert removals_for_approval(results)["ansible_stats"]["data"]["converge_remove"] == {"chat": NAMES[:1]}
-    for_member, for_guest = removal_lines(results, {})
-    assert NAMES[1] not in for_member.text
-    assert for_guest.text.endswith(f"the extra variable converge_remove={NAMES[1]}")
 
 
 @pytest.mark.usefixtures("awx_job")

@@ -1,0 +1,159 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests that an AWX job advises only what its templates accept, and what the workflow ``remove`` proposes."""
+
+import os
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE, export_awx_launch
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import ALLOW_NEW_CLUSTER_ONCE
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import removal_lines
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.proposals import (
+    ANSWER_VARIABLE,
+    removals_for_approval,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
+
+from tests.harness.report.results import names, result
+
+GUEST, WAITING, REFUSED, SAMPLED, LISTED = NAMES = names(5)
+ONLY_CONVERGE = {"converge": "heal"}
+TEMPLATES = {**ONLY_CONVERGE, "remove": "heal remove", "pause": "heal pause", "rolling": "heal rolling"}
+COPY = 'in a copy of the template that has "Prompt on launch" for variables'
+PROMPT = 'in a template that has "Prompt on launch" for variables'
+
+
+@pytest.fixture(autouse=True)
+def awx_job(monkeypatch):
+    monkeypatch.setattr(os, "environ", {**os.environ, "JOB_ID": "55", "AWX_HOST": "https://awx.example.net"})
+
+
+def launch(templates, launch_type="manual", **variables):
+    export_awx_launch({"awx_job_launch_type": launch_type, TEMPLATES_VARIABLE: templates, **variables})
+
+
+def chat(**more):
+    reasons = {WAITING: "not_yet", REFUSED: "max_prune", SAMPLED: "samples"}
+    refused = [{"action": "prune", "node": name, "reason": reason} for name, reason in reasons.items()]
+    data = {**result([NAMES], refused=refused, removable=[GUEST, WAITING, REFUSED], **more), "desired": [LISTED]}
+    parsed = parse_result("chat", data)
+    parsed.findings = [Finding("a guest", Code.GUESTS, nodes=(GUEST,))]
+    return [parsed]
+
+
+def proposed(results, answer=""):
+    outcome = removals_for_approval(results, {ANSWER_VARIABLE: answer})
+    return outcome["msg"] if "failed" in outcome else outcome["ansible_stats"]["data"]["converge_remove"]["chat"]
+
+
+@pytest.mark.parametrize(
+    ("templates", "advice"),
+    [
+        (TEMPLATES, f'launch the workflow "heal remove" with the limit chat and the members {GUEST}'),
+        (ONLY_CONVERGE, "add remove to schedule_awx_operations, apply the role, and launch the new workflow with"),
+        (None, f'with the limit chat and the extra variables {{"converge_remove": "{GUEST}"}}. The template needs'),
+    ],
+)
+def test_advice_to_remove_fits_the_templates(templates, advice):
+    launch(templates)
+    _for_members, for_guest = removal_lines(chat(), {})
+    assert advice in for_guest.text
+
+
+def test_advice_to_override_avoids_the_template_that_ignores_variables():
+    launch(TEMPLATES)
+    override = {"reason": "last_copy", "nodes": [REFUSED], "action": "prune", "variables": '{"converge_remove": []}'}
+    *_others, line = removal_lines(chat(overrides=[override]), {})
+    assert 'launch a copy of the template "heal" with the limit chat and the extra variables {"conv' in line.text
+
+
+@pytest.mark.parametrize(
+    ("template", "workflow", "answer", "approves"),
+    [
+        ("heal preview removals", "heal remove", "", [True, False]),
+        ("heal preview removals", "heal remove", GUEST, [False, True]),
+        ("heal preview removals", "", "", [False, False]),
+        ("heal", "heal remove", "", [False, False]),
+    ],
+)
+def test_only_the_preview_of_a_workflow_advises_to_approve_and_only_its_proposal(template, workflow, answer, approves):
+    launch(TEMPLATES, awx_job_template_name=template, awx_workflow_job_name=workflow)
+    assert ["approve the request" in line.text for line in removal_lines(chat(), {ANSWER_VARIABLE: answer})] == approves
+
+
+@pytest.mark.parametrize(("launch_type", "expected"), [("manual", [WAITING, REFUSED]), ("scheduled", [REFUSED])])
+def test_preview_without_names_proposes_no_guest_and_on_a_schedule_waits_for_a_delay(launch_type, expected):
+    launch(TEMPLATES, "workflow", awx_workflow_job_launch_type=launch_type)
+    assert proposed(chat()) == expected
+
+
+def test_scheduled_preview_proposes_nothing_during_a_deploy():
+    launch(TEMPLATES, "scheduled")
+    assert proposed(chat(verdict="changing")) == "No removal is waiting for approval"
+    assert proposed(chat(verdict="changing"), WAITING) == [WAITING]
+
+
+def test_preview_proposes_exactly_the_named_members_whatever_keeps_them():
+    launch(TEMPLATES)
+    assert proposed(chat(), f" {GUEST}, {SAMPLED}") == [GUEST, SAMPLED]
+
+
+@pytest.mark.parametrize("name", [LISTED, "typo"])
+def test_preview_proposes_nothing_if_a_name_is_not_an_unlisted_member(name):
+    launch(TEMPLATES)
+    assert proposed(chat(), f"{GUEST},{name}").startswith(f"No removal is proposed, because {name} is not")
+
+
+@pytest.mark.parametrize(
+    ("templates", "text", "ending"),
+    [
+        (TEMPLATES, "name it in converge_remove", 'name it in the workflow "heal remove"'),
+        (ONLY_CONVERGE, "by name (converge_remove)", "(the workflow that remove in schedule_awx_operations adds)"),
+        (None, "name it in converge_remove", f"converge_remove, {PROMPT}"),
+        (TEMPLATES, "for one run (converge_policy_override)", f"(converge_policy_override, {COPY})"),
+        (TEMPLATES, "use force: true (or rolling_force)", f"(or rolling_force, {COPY})"),
+        (
+            TEMPLATES,
+            ALLOW_NEW_CLUSTER_ONCE,
+            f'variables {{"converge_policy_override": {{"allow_new_cluster": true}}}}, {COPY}',
+        ),
+        (TEMPLATES, "run pause with -e for=0.", 'with for=0 in the survey of the template "heal pause".'),
+        (
+            TEMPLATES,
+            "add -e rolling_skip=a.b,c. Or",
+            'rolling_skip=a.b,c in the survey of the template "heal rolling". Or',
+        ),
+        (None, "run pause with -e for=0", f'with the extra variables {{"for": "0"}}, {PROMPT}'),
+    ],
+)
+def test_messages_of_modules_say_how_a_variable_reaches_a_job(templates, text, ending):
+    def fail(_request):
+        raise ClusterError(text)
+
+    launch(templates)
+    request = CommandRequest({}, False, set())
+    returning = Command({}, lambda _request: ModuleResult({"refusal_causes": [{"detail": text}]}, [text]))
+    values, (warning,) = execute_command(returning, request).returned
+    assert warning.endswith(ending)
+    assert values["refusal_causes"][0]["detail"] == execute_command(Command({}, fail), request).problem == warning
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '{"converge_remove": ["a"], "converge_policy_override": {"drain": true}}',
+        "this run removes only the members that converge_remove names",
+        "converge_remove: 'a' is not a member",
+        "on that host, run ansible-playbook selfheal.cluster.pause -e for=2h",
+        "run mysql -e 'SHOW STATUS'",
+    ],
+)
+def test_data_and_commands_for_a_terminal_stay_as_they_are(text):
+    launch(TEMPLATES)
+    command = Command({}, lambda _request: ModuleResult({"text": text}))
+    assert execute_command(command, CommandRequest({}, False, set())).returned.values == {"text": text}
