@@ -14,7 +14,6 @@ from typing import Any
 
 from .._drivers.base import Driver
 from .._drivers.registry import create_driver
-from .._io.signals import cancel_on_signal
 from .._io.threads import to_thread
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.given_names import KnownNames
@@ -25,7 +24,7 @@ from .._model.options import Topology
 from .._model.readiness import ServerProcess
 from .._model.results import ModuleResult
 from .._reconcile.machines import find_machines, list_labels
-from .._reconcile.runs import run_in_new_event_loop
+from .._reconcile.runs import run_and_close_driver, run_in_new_event_loop
 from .._results.events import Emit
 from .._results.findings import finding_to_result, format_warnings, group_findings
 from .._state.rules.cluster import describe_mismatch
@@ -55,16 +54,7 @@ def run_maintenance(topology: Topology, request: MaintenanceRequest, state: Topo
     run = MaintenanceRun(
         topology, request, driver, state, lambda: to_thread(lambda: discover(topology.source, 0)), emit
     )
-
-    async def run_and_close_driver() -> None:
-        task = asyncio.ensure_future(run.run())
-        try:
-            with cancel_on_signal(task):
-                await task
-        finally:
-            await driver.close()
-
-    return run_in_new_event_loop(run_and_close_driver, run.build_module_result)
+    return run_in_new_event_loop(lambda: run_and_close_driver(run.run(), driver), run.build_module_result)
 
 
 class MaintenanceRun:

@@ -4,10 +4,11 @@
 """The entry points of a run: they set up the source and the driver, run the reconciler, and return the result."""
 
 import asyncio
-from collections.abc import Callable, Collection, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Mapping
 from typing import Any
 
 from .._config.topology import BUSY, parse_fail_on
+from .._drivers.base import Driver
 from .._drivers.registry import create_driver
 from .._io.net import parse_ip_literal, resolve_host
 from .._io.request_guard import report_request
@@ -166,16 +167,22 @@ def run_reconciler(
         report_request()
         return await reader.read(attempt)
 
-    async def run_and_close_driver() -> None:
-        task = asyncio.ensure_future(rounds(reconciler))
-        try:
-            with cancel_on_signal(task):
-                await task
-        finally:
-            await reconciler.driver.close()
-
     reconciler = Reconciler(topology, create_driver(topology), record, poll_source, state)
-    return run_in_new_event_loop(run_and_close_driver, result, lambda: reconciler.record.phases.interrupted_wait)
+    return run_in_new_event_loop(
+        lambda: run_and_close_driver(rounds(reconciler), reconciler.driver),
+        result,
+        lambda: reconciler.record.phases.interrupted_wait,
+    )
+
+
+async def run_and_close_driver(work: Awaitable[object], driver: Driver) -> None:
+    """Await the work, which a signal cancels, and then close the driver's connections."""
+    task = asyncio.ensure_future(work)
+    try:
+        with cancel_on_signal(task):
+            await task
+    finally:
+        await driver.close()
 
 
 def run_in_new_event_loop(
