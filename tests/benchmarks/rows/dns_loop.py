@@ -9,7 +9,6 @@ The benchmark runs in a network namespace of its own, in which a firewall drops 
 
 import random
 import statistics
-import subprocess
 import time
 from collections.abc import Generator, Iterator, Sequence
 from contextlib import contextmanager
@@ -26,6 +25,7 @@ from tests.benchmarks.loop import link_event_times, record_link_events
 from tests.benchmarks.rows.fleet_loop import cpu_usage
 from tests.harness.ansible.background import Run, run_playbook
 from tests.harness.ansible.command import Ansible
+from tests.harness.dns.cache import unbound
 from tests.harness.dns.nameserver import TTL, Nameserver, nameserver
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.erlang.simulated import address, simulated
@@ -44,21 +44,6 @@ _DNS_CLUSTER = """spawn(fun Poll() ->
     [receive {'DOWN', Ref, _, _, _} -> ok end
      || {_, Ref} <- [spawn_monitor(net_kernel, connect_node, [Node]) || Node <- Nodes]],
     timer:sleep(5000), Poll() end)"""
-_UNBOUND = """
-server:
-    interface: {address}@{port}
-    access-control: 127.0.0.0/8 allow
-    do-not-query-localhost: no
-    module-config: iterator
-    local-zone: test. nodefault
-    username: ""
-    chroot: ""
-    pidfile: ""
-    use-syslog: no
-forward-zone:
-    name: .
-    forward-addr: {server.address}@{server.port}
-"""
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -200,13 +185,6 @@ def looping(topologies: dict[str, Any]) -> Generator[Run]:
 @contextmanager
 def _cache_of(server: Nameserver) -> Generator[str]:
     """Run Unbound in front of the server, and yield its address and port."""
-    (host,) = loopback_addresses(1)
-    port = free_port(host)
-    with TemporaryDirectory() as directory:
-        config = Path(directory, "unbound.conf")
-        config.write_text(_UNBOUND.format(address=host, port=port, server=server))
-        with subprocess.Popen(["/usr/sbin/unbound", "-d", "-c", config], cwd=directory) as process:
-            try:
-                yield f"{host}:{port}"
-            finally:
-                process.kill()
+    port = free_port(server.address)
+    with TemporaryDirectory() as directory, unbound(server.address, port, server.port, Path(directory)):
+        yield f"{server.address}:{port}"
