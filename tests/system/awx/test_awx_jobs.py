@@ -245,7 +245,7 @@ def test_advised_workflow_removes_a_guest_and_a_member_that_runs_or_waits(tmp_pa
         assert (is_whole(chat[:3]), chat[3].peers()) == (True, set())
 
         _replace(file, f", {chat[2].name}", "")
-        _replace(file, "absent_for", "prune_live: true, absent_for")
+        _replace(file, "absent_for", "prune_live: true, max_prune: 2, absent_for")
         (job,) = jobs.launch("selfheal")
         assert job.artifacts["selfheal_cluster"]["chat"]["refused"] == {chat[2].name: "not_yet"}, job.output
         jobs.launch_workflow("selfheal remove", lambda _preview: pytest.fail("a delay needs no approval"))
