@@ -39,7 +39,6 @@ sections:
       - policy
       - memory
       - holds
-      - copies
       - faults
   - title: Operating
     toctree:

@@ -193,10 +193,11 @@ policy.protect:
 policy.prune: With V(false), runs only connect nodes.
 policy.prune_live:
   - Whether running members may be pruned. If it is not set, they may if the driver can undo that, except for nodes that
-    run Horde, and nodes that no run has seen listed.
+    run Horde, nodes that no run has seen listed, and the nodes of a static list or an inventory file. To remove such a
+    node, prefer O(remove).
 policy.prune_unauthoritative:
   - Whether to prune although the source may miss running nodes, as V(gossip) may. It also lets a schedule whose
-    list you write by hand remove a running member that it has never seen listed.
+    list you write by hand remove a member that no list has had, but not a member of another list.
 policy.scope:
   - Patterns for the members that may be pruned. If it is not set, it is C(<node_basename>@*), or all members if the
     cluster stores its member list. With neither this option nor a basename, no Erlang node is pruned.

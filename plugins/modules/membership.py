@@ -82,6 +82,7 @@ options:
         apply, but the source must omit them. An empty list removes none. The task fails if a named member stays. An
         unknown name fails the task if it could mean a member or the cluster has a member table, and otherwise warns.
         Cannot be combined with O(duration).
+      - In a mesh, a running member that a static list or an inventory file omits stays until you name it here.
     type: list
     elements: str
   wait_timeout:

@@ -134,9 +134,9 @@ def test_documented_release_forms_a_cluster(ansible: Ansible, tmp_path: Path) ->
     page = Page(tmp_path, addresses)
     inventory = tmp_path / "chat.cluster.yml"
 
-    def converge() -> Mapping[str, object]:
+    def converge(*options: str) -> Mapping[str, object]:
         words = page.commands("ansible-playbook").split()
-        return ansible.run(words[0], *words[1:]).ok().of("chat", MEMBERSHIP)
+        return ansible.run(words[0], *words[1:], *options).ok().of("chat", MEMBERSHIP)
 
     page.run(page.commands("mix release"))
     with ExitStack() as stack:
@@ -153,7 +153,8 @@ def test_documented_release_forms_a_cluster(ansible: Ansible, tmp_path: Path) ->
         assert converge()["changed"] is False
         assert page.rpc(addresses[0], LOST).strip() == "[]"
         inventory.write_text(inventory.read_text().replace(f", {names[2]}]", "]"))
-        assert converge()["pruned"] == [{"observer": names[2], "node": names[2]}]
+        assert converge()["removable"] == [names[2]]
+        assert converge("-e", f"converge_remove={names[2]}")["pruned"] == [{"observer": names[2], "node": names[2]}]
         rounds = "IO.inspect(:persistent_term.get(:rounds))"
         before = int(page.rpc(addresses[0], rounds))
         wait_until(lambda: int(page.rpc(addresses[0], rounds)) > before + 5, 60, "more calls")

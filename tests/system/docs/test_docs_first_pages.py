@@ -19,7 +19,7 @@ from tests.harness import amqp
 from tests.harness.ansible.command import Ansible
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.docs.code_blocks import files, guide
-from tests.harness.docs.reader import USER, Reader
+from tests.harness.docs.reader import USER, Reader, for_test_network, playbook_commands
 from tests.harness.erlang.rabbitmq import commands_directory, plugins_directory
 from tests.harness.etcd_networks import Routed, routed
 from tests.harness.schedule.booted import Booted, booted
@@ -120,6 +120,18 @@ def _restart_with_long_name(host: SshMachine, cookie: str) -> None:
     host.systemctl("start")
 
 
+def _follow_replacement(reader: Reader, hosts: Sequence[SshMachine]) -> None:
+    """Follow "Add or remove a host", with a run by hand in place of the loop."""
+    (edit,) = (block.text.splitlines()[0] for block in guide("start_application") if "sed -i" in block)
+    reader.run(for_test_network(edit))
+    assert "-e converge_remove=chat@web3" in reader.run(playbook_commands(guide("start_application"))[0])
+    _wait_for_peers(hosts[3], hosts[:3])
+    reader.skip_to("converge_remove")
+    reader.follow_to_command()
+    _wait_for_peers(hosts[3], hosts[:2])
+    _wait_for_peers(hosts[2], [])
+
+
 def _follow_stages(reader: Reader, controller: Machine, hosts: Sequence[SshMachine]) -> None:
     """Follow "Staging and production" with two hosts for each stage, and with cron in place of the loops."""
     loop = files(guide("start_application"))["app.schedule.yml"]
@@ -162,6 +174,7 @@ def test_application_page_connects_the_nodes_and_heals_each_stage(
     controller, net = without_systemd
     with _application_page(controller, net, tmp_path) as (reader, hosts):
         _wait_for_peers(hosts[2], hosts[:2])
+        _follow_replacement(reader, hosts)
         _follow_stages(reader, controller, hosts)
 
 
@@ -181,6 +194,9 @@ def test_application_page_leads_to_a_loop_that_connects_the_nodes(
         reader.run("touch /dev/shm/of-another-process")
         assert not OUR_WARNING.search(reader.follow())  # rolling
         reader.follow_to_command()  # web4 replaces web3
+        _wait_for_peers(fourth, [first, second, third])
+        wait_until(lambda: "converge_remove" in _journal(controller, "heal-app"), TIMEOUT, "the loop's warning")
+        reader.follow_to_command()  # web3 is named
         _wait_for_peers(fourth, [first, second])
         _wait_for_peers(third, [])
 

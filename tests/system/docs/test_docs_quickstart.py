@@ -119,7 +119,7 @@ def test_quick_start_prints_the_documented_output(tmp_path: Path, network: Names
     assert shell.returncode == 0, output
     assert _not_printed(output) == [], output
     assert "REPORT====" not in output, "a node wrote between the lines of Ansible"
-    assert re.findall(r"^try +: .* failed=(\d+)", output, flags=re.MULTILINE) == ["0"] * 4 + ["1", "0"], output
+    assert re.findall(r"^try +: .* failed=(\d+)", output, flags=re.MULTILINE) == ["0"] * 5 + ["1", "0"], output
     assert "It failed." in output
     assert not list(checkout.glob("*.cluster.yml")), "the clean-up left files behind"
     assert (tmp_path / "selfheal/bin/ansible-playbook").exists()
