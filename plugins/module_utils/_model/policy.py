@@ -40,6 +40,7 @@ class AbsenceEvidence:
     ``elapsed``: for each unlisted member, the seconds since the first poll that omitted it.
     ``stopped``: for each unlisted member of a table that has run, the seconds that count since it stopped.
     ``claimed``: maps each node that another topology may list to the explanation for users.
+    ``claimed_before_edit``: the claimed nodes that only this topology's unused earlier state lists.
     ``known``: maps member IDs to their names in the source.
     ``ran_on``: maps member IDs to the listed nodes on which earlier runs saw these members running.
     ``pods``: maps member IDs to the pods in which these members ran, or to nothing if they ran elsewhere.
@@ -80,6 +81,7 @@ class AbsenceEvidence:
     once_listed: frozenset[str] = frozenset()
     aliases: Mapping[str, frozenset[str]] = frozendict()
     pods: Mapping[str, str] = frozendict()
+    claimed_before_edit: frozenset[str] = frozenset()
     of_other_lists: Mapping[str, str] = frozendict()
     restarted: Mapping[str, str] = frozendict()
     only_generated: frozenset[str] = frozenset()

@@ -26,6 +26,7 @@ _DELETE_DATABASE_ADVICE = (
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET, Reason.UNCONFIRMED)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
 OVERRIDABLE_REFUSALS = (
+    Reason.CLAIMED,
     Reason.GUEST,
     Reason.MAX_PRUNE,
     Reason.NEVER_LISTED,
@@ -265,7 +266,7 @@ def _refuse_if_absence_unproven(
         return _refuse_prune(name, Reason.SAMPLES, absence.samples or "; ".join(discovery.reasons))
     if discovery.status != COMPLETE:
         return _refuse_prune(name, Reason.PARTIAL, "pruning waits for a complete discovery")
-    if listed_as in absence.claimed:
+    if listed_as in absence.claimed and (policy.remove is None or listed_as not in absence.claimed_before_edit):
         return _refuse_prune(name, Reason.CLAIMED, absence.claimed[listed_as])
     if listed_as in absence.of_other_lists and policy.remove is None:
         return _refuse_prune(name, Reason.SUPERSEDED, absence.of_other_lists[listed_as])

@@ -126,6 +126,10 @@ class RoundInputs:
         self._state.events.note_roster()
         self._last.listed, self.old_side, self._unlisted = discovery.names, (), ()
         self.is_synchronising = False
+        if self._state.store.is_foreign:
+            raise RoundAborted(
+                f"this run has no state, {self._record.abort_message_suffix}: {self._state.store.problem}"
+            )
         if discovery.status == FAILED:
             self._record.discovery = discovery
             raise RoundAborted(f"discovery failed, {self._record.abort_message_suffix}: {'; '.join(discovery.reasons)}")
@@ -146,6 +150,7 @@ class RoundInputs:
         ):
             discovery = await self._context.poll(attempt, delay)
         log_discovery(discovery)
+        self._state.pause.cluster.note_discovery(discovery)
         self._state.recorder.record_discovery(discovery, attempt)
         return discovery
 

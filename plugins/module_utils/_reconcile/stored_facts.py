@@ -28,6 +28,7 @@ def read_absence_evidence(state: TopologyState, discovery: Discovery, observatio
     absence = replace(
         state.recorder.measure_absences(now.seconds),
         claimed=state.claims.found,
+        claimed_before_edit=state.claims.yielding,
         known=stored.known_nodes.source_names,
         no_timers=store.problem if store.is_out_of_reach else state.why_temporary,
         # Without failovers, a member is removed before its node can join again.

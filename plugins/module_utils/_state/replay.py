@@ -13,10 +13,12 @@ from typing import Any, cast
 from .._model.findings import Code, Finding
 from .._model.options import Topology
 from .storage import clock
-from .storage.backend import Change, Lock, LostStateError, StateBackend, StateError, StoredState
+from .storage.backend import Change, ForeignStateError, Lock, LostStateError, StateBackend, StateError, StoredState
 from .storage.clock import ClockReading
 from .storage.schema import State, decode_state, encode_state
 from .topology_state import TopologyState, open_state
+
+_ERRORS = {kind.__name__: kind for kind in (ForeignStateError, LostStateError)}
 
 
 class Replay:
@@ -69,15 +71,15 @@ class _ReplayedBackend(StateBackend):
             try:
                 return {"value": access(), "warnings": [*self._warnings]}
             except StateError as error:
-                problem = [isinstance(error, LostStateError), str(error), error.is_temporary]
+                problem = [type(error).__name__, str(error), error.is_temporary]
                 return {"problem": problem, "warnings": [*self._warnings]}
 
         result = self._replay.run_once_and_cache(access_and_serialize)
         for cause, code in result["warnings"]:
             self.warn(Finding(cause, Code(code)))
         if "problem" in result:
-            is_lost, *arguments = result["problem"]
-            raise (LostStateError if is_lost else StateError)(*arguments)
+            kind, *arguments = result["problem"]
+            raise _ERRORS.get(kind, StateError)(*arguments)
         return cast(T, result["value"])
 
     def clock(self) -> ClockReading:

@@ -14,11 +14,17 @@ def refuse_replacement(old: ScheduleRecord | None, new: ScheduleRecord) -> None:
     if not (old and old.topologies and new.topologies):
         return
     if all(is_other_scheduled_cluster(old, one, new, other) for one in old.topologies for other in new.topologies):
+        renaming = ""
+        if shared := set(old.topologies).intersection(new.topologies):
+            renaming = (
+                f". If both keep their state in one Kubernetes namespace, also rename the topology "
+                f"{abbreviate_names(shared)} in this one, because that name selects the ConfigMap"
+            )
         raise PluginError(
             f"{new.place} already has a schedule of this name. It heals {abbreviate_names(old.topologies)} of "
             f"{abbreviate_names(old.files)}, and this installation would end that. Nothing was changed. To keep both "
-            "schedules, give this one another schedule_name. To replace it, first run this command with "
-            "-e schedule_state=absent"
+            f"schedules, give this one another schedule_name{renaming}. To replace the installed schedule, first run "
+            "this command with -e schedule_state=absent"
         )
 
 

@@ -37,11 +37,14 @@ def has_schedule(state: State, now: float) -> bool:
 
 
 def is_overdue(store: StateStore) -> bool:
+    return has_missed_runs(store.state, store.clock().seconds, store.write_delay)
+
+
+def has_missed_runs(state: State, now: float, write_delay: float) -> bool:
     """Return True if a schedule has not written the state for several of its intervals."""
-    state = store.state
     usual = max(state.schedule_gaps or (), default=_DAY / _MISSED_RUNS)
-    limit = max(_MISSED_RUNS * usual, _SHORTEST_SILENCE + store.write_delay)
-    return state.scheduled is not None and store.clock().seconds - state.scheduled > limit
+    limit = max(_MISSED_RUNS * usual, _SHORTEST_SILENCE + write_delay)
+    return state.scheduled is not None and now - state.scheduled > limit
 
 
 class ScheduleHealth:

@@ -16,10 +16,12 @@ from typing import Any, NamedTuple
 from ..._io.sharing import get_shared_instance
 from ..._model.findings import Code, Finding
 from ..._model.options import Topology
+from ..events.schedule_health import has_missed_runs
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
 from ..storage.clock import ClockReading, format_utc
 from ..storage.definitions import is_withdrawn
 from ..storage.identity import hash_topology_without_scope
+from ..storage.namesakes import SCHEDULE_LABEL
 from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
 from ..storage.schema import State, decode_state
 from ..storage.store import StateStore
@@ -33,6 +35,9 @@ _UNREADABLE_STATE_MESSAGE = (
     "to its topology are not pruned. Pruning resumes after a day, or when that state is rewritten. If that topology no "
     "longer exists, run `{0.delete_command}`"
 )
+_EDITED = (
+    "this topology's source, driver or scope has changed, and the state from before the change still lists the member"
+)
 _UNKNOWN_CLAIM = "the stored state could not be read in full, so another topology may still list the member"
 
 
@@ -42,20 +47,27 @@ class NodeListedByOtherTopology(NamedTuple):
     ``detail``: the explanation for users, with the next step. It is empty if the claim has ended with an edit.
     ``problem``: a warning if that topology's state file cannot be read.
     ``is_own``: whether that topology is this one, before an edit.
+    ``yields_to_name``: whether a removal by name overrides the claim.
     """
 
     node: str
     detail: str
     problem: str = ""
     is_own: bool = False
+    yields_to_name: bool = False
 
 
 class _Claimant(NamedTuple):
-    """Another topology's state that lists some of the nodes, and the time at which its claims end."""
+    """Another topology's state that lists some of the nodes, and the time at which its claims end.
+
+    ``is_own``: whether it is this topology's state from before an edit. ``is_scheduled``: whether a schedule uses it.
+    """
 
     state: State
     stored: StoredState
     expiry: float
+    is_own: bool
+    is_scheduled: bool
 
 
 class OtherTopologyNodeFinder:
@@ -63,6 +75,7 @@ class OtherTopologyNodeFinder:
 
     ``found``: the result of the last check. It maps each such node to the explanation for users.
     ``listed_before_edit``: the checked nodes that this topology listed before an edit of its source or scope.
+    ``yielding``: the nodes in ``found`` that only an unused earlier state of this topology claims.
     """
 
     def __init__(
@@ -70,6 +83,7 @@ class OtherTopologyNodeFinder:
     ) -> None:
         self.found: dict[str, str] = {}
         self.listed_before_edit: frozenset[str] = frozenset()
+        self.yielding: frozenset[str] = frozenset()
         self._topology = topology
         self._backend = backend
         self._store = store
@@ -83,7 +97,7 @@ class OtherTopologyNodeFinder:
         :param exact: whether to read all state files instead of a cached index. The index can be minutes old, so
             this must be True before a prune.
         """
-        self.found, self.listed_before_edit = {}, frozenset()
+        self.found, self.listed_before_edit, self.yielding = {}, frozenset(), frozenset()
         backend = self._backend
         if not backend or not names or self._store.is_out_of_reach:
             return
@@ -102,6 +116,7 @@ class OtherTopologyNodeFinder:
             if claim.problem:
                 self._warn(Finding(claim.problem, Code.STATE_UNAVAILABLE))
         self.listed_before_edit = frozenset(claim.node for claim in claims if claim.is_own)
+        self.yielding = frozenset(self.found).difference(claim.node for claim in claims if not claim.yields_to_name)
 
 
 def _find_claims(
@@ -150,21 +165,32 @@ def _find_claims(
         is_recent = _is_timestamp_recent(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now)
         theirs = ClusterDescription.of_state(state)._replace(has_current_addresses=is_recent)
         is_other_cluster = compare_clusters(ours, theirs) is Likeness.OTHER
-        expiry = state.ran + (_HOUR if _is_own_earlier_state(own, state) else _DAY)
+        is_scheduled = _is_used_by_schedule(own, state, now, backend.write_delay)
+        is_own = _is_own_earlier_state(own, state)
+        expiry = state.ran + (_HOUR if is_own else _DAY)
         if now.seconds < expiry and not is_other_cluster and names & state.nodes.keys() and not _is_abandoned(state):
-            claimants.append(_Claimant(state, other, expiry))
-    earlier = {name for one in claimants if _is_own_earlier_state(own, one.state) for name in one.state.nodes}
-    claimants = [one for one in claimants if not _only_lacked_scope(topology, own, one.state)]
+            claimants.append(_Claimant(state, other, expiry, is_own, is_scheduled))
+    earlier = {name for one in claimants if one.is_own for name in one.state.nodes}
+    claimants = [one for one in claimants if not (one.is_own and _only_lacked_scope(topology, own, one.state))]
     claimed = {name for one in claimants for name in names & one.state.nodes.keys()}
-    if claimants:
-        detail = _describe_claims(own, claimants, format_utc(now.to_unix_time(max(one.expiry for one in claimants))))
-        yield from (NodeListedByOtherTopology(name, detail, is_own=name in earlier) for name in sorted(claimed))
+    firm = {name for one in claimants if not _yields_to_name(own, one) for name in names & one.state.nodes.keys()}
+    if firm:
+        detail = _describe_claims(own, claimants, _format_expiry(claimants, now))
+        yield from (NodeListedByOtherTopology(name, detail, is_own=name in earlier) for name in sorted(firm))
+    if yielding := claimed - firm:
+        expiry_time = _format_expiry([one for one in claimants if not yielding.isdisjoint(one.state.nodes)], now)
+        detail = f"{_EDITED}. The wait ends at {expiry_time}. To remove the member now, name it in converge_remove"
+        yield from (NodeListedByOtherTopology(name, detail, "", name in earlier, True) for name in sorted(yielding))
     yield from (NodeListedByOtherTopology(name, "", is_own=True) for name in sorted(earlier & (names - claimed)))
 
 
+def _format_expiry(claimants: Sequence[_Claimant], now: ClockReading) -> str:
+    return format_utc(now.to_unix_time(max(one.expiry for one in claimants)))
+
+
 def _only_lacked_scope(topology: Topology, own: State, other: State) -> bool:
-    """Return True for this topology's state from before it got a scope, if the same source had the same list then."""
-    if not _is_own_earlier_state(own, other) or other.source != hash_topology_without_scope(topology):
+    """Return True if this topology's earlier state had no scope, and the same source had the same list then."""
+    if other.source != hash_topology_without_scope(topology):
         return False
     omitted = {name for name, (polls, _seconds) in other.unlisted.items() if polls}
     return other.nodes.keys() - omitted == own.nodes.keys() - own.unlisted.keys()
@@ -188,22 +214,54 @@ def _describe_claims(own: State, claimants: Sequence[_Claimant], expiry: str) ->
             "topologies still runs, give each its own policy.scope, or merge them. If all were renamed, edited or no "
             f"longer run, the wait ends at {expiry}. To end it now, run `{command}`"
         )
-    ((other, stored, _expiry),) = claimants
+    ((other, stored, _expiry, _is_own, is_scheduled),) = claimants
     if own.topology != other.topology:
         return (
             f"topology {other.topology!r} manages the same cluster and still lists the member. Give each topology its "
             f"own policy.scope, or merge the two topologies. If {other.topology!r} was renamed or no longer runs, the "
             f"wait ends at {expiry}. To end it now, run `{stored.delete_command}`"
         )
+    if is_scheduled:
+        return (
+            f"{_EDITED}. A schedule still uses that state, and would add the member again. Install the schedule again "
+            "with this change. Once its runs have left that state, name the member in converge_remove"
+        )
     return (
-        "this topology's source, driver or scope has changed, and the state from before the change still lists the "
-        f"member. The wait ends at {expiry}, unless another inventory still runs a topology of this name. If none "
+        f"{_EDITED}. The wait ends at {expiry}, unless another inventory still runs a topology of this name. If none "
         f"does, you can end the wait now with `{stored.delete_command}`"
     )
 
 
 def _is_timestamp_recent(seconds: float, at: float | None, now: ClockReading) -> bool:
     return at is not None and now.seconds - at < seconds
+
+
+def _is_used_by_schedule(own: State, other: State, now: ClockReading, write_delay: float) -> bool:
+    """Return True if a schedule has used the other state, and has not stopped or moved to this topology's state."""
+    if other.scheduled is None or has_missed_runs(other, now.seconds, write_delay):
+        return False
+    if own.scheduled is None or own.scheduled < other.scheduled:
+        return True
+    if schedules := {label for label in other.files if label.startswith(SCHEDULE_LABEL)}:
+        return not schedules.issubset(own.files)
+    return own.began is None or own.began < other.scheduled  # the runs of two schedules would alternate
+
+
+def _yields_to_name(own: State, claimant: _Claimant) -> bool:
+    """Return True for this topology's earlier state, if no schedule uses it.
+
+    A schedule goes on with the old definition until it is installed again, so its last run may be later than the edit.
+    """
+    other = claimant.state
+    was_last_run_scheduled = other.scheduled is not None and other.ran is not None and other.scheduled >= other.ran
+    is_older = own.began is not None and (other.began is None or other.began < own.began)
+    is_left_by_schedule = was_last_run_scheduled and is_older and _has_same_name_and_list(own, other)
+    return (claimant.is_own or is_left_by_schedule) and not claimant.is_scheduled
+
+
+def _has_same_name_and_list(own: State, other: State) -> bool:
+    lists = (ClusterDescription(nodes=dict.fromkeys(one.nodes)) for one in (own, other))
+    return own.topology == other.topology and compare_clusters(*lists) is Likeness.SAME
 
 
 def _is_own_earlier_state(own: State, other: State) -> bool:
@@ -213,10 +271,9 @@ def _is_own_earlier_state(own: State, other: State) -> bool:
     run. A second inventory that uses the same name looks the same on its first run, so such a state still counts for an
     hour.
     """
-    if own.topology != other.topology or own.began is None or other.ran is None:
+    if own.began is None or other.ran is None:
         return False
-    lists = (ClusterDescription(nodes=dict.fromkeys(one.nodes)) for one in (own, other))
-    return other.ran < own.began and compare_clusters(*lists) is Likeness.SAME
+    return other.ran < own.began and _has_same_name_and_list(own, other)
 
 
 def _is_possibly_listed_elsewhere(backend: StateBackend, names: Set[str], now: ClockReading) -> bool:

@@ -91,7 +91,7 @@ class PauseChange:
         return is_in_schedule or compare_clusters(own, schedule.cluster) is Likeness.SAME
 
     def _check_owner(self, pause: Pause, paused: PausedCluster | None) -> None:
-        """Protect the pause of another cluster that has the same state, as in a shared Kubernetes namespace."""
+        """Protect the pause of another cluster that has the same state, as after a file was edited for a new stage."""
         if not paused or not paused.nodes:
             return
         # The clones of a repository count as one file here, and so do the tasks without a file.

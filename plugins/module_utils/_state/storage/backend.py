@@ -39,6 +39,10 @@ class LostStateError(StateError):
     """The state is damaged. It may have held a pause, so a person must reset it."""
 
 
+class ForeignStateError(LostStateError):
+    """The state belongs to another cluster, so this run has none, and must fail."""
+
+
 class StoredState(NamedTuple):
     """The state of any topology in the same directory or namespace.
 

@@ -13,10 +13,12 @@ from typing import Any
 
 from ..._kubernetes.config_maps import ConfigMap
 from ..._model.findings import Code, Finding
-from .backend import Change, Lock, StateBackend, StateError, StoredState
+from .backend import Change, ForeignStateError, Lock, StateBackend, StateError, StoredState
 from .clock import ClockReading
 from .lease import Lease
 from .namespace import StateNamespace
+from .ownership import Ownership, describe_other_cluster
+from .records import StateUser
 from .restores import describe_restore, identify_object, is_restored_object
 from .schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 from .state_object import HISTORY_KEY, STATE_KEY, Data, StateObject
@@ -29,14 +31,17 @@ _MAX_HISTORY_BYTES = 64 * 1024
 
 
 class StateConfigMap(StateBackend):
+    """A topology's ConfigMap. With ``ownership``, reads and updates fail if it belongs to another cluster."""
+
     is_remote = True
     write_delay = SIGN_OF_LIFE_INTERVAL
 
-    def __init__(self, namespace: StateNamespace, topology: str) -> None:
+    def __init__(self, namespace: StateNamespace, topology: str, ownership: Ownership | None = None) -> None:
         self._object = StateObject(namespace, topology)
         self._lease = Lease(self._object)
         self._delayed: tuple[str | None, bytes] | None = None  # a stored document, and its unwritten successor
-        self._has_connected = False
+        self._ownership = ownership
+        self._has_connected = self._has_read = False
         self.location = self._object.location
         self.group = namespace
 
@@ -54,12 +59,16 @@ class StateConfigMap(StateBackend):
         self._object.expire_cache()
 
     def read(self, now: ClockReading) -> State | None:
+        is_first, self._has_read = not self._has_read, True
         with self._object.mutex:
             data = self._object.read()
             self._lease.describe_current_holder()  # a damaged lock makes the whole object unusable
             time = self._on_server_clock(now)
             state = self._decode(self._newest_document(data), time)
             if state:
+                if self._ownership and is_first:  # later reads come from rounds, which poll the source themselves
+                    self._ownership.poll_if_in_doubt(state)
+                self._check_owner(state, time)
                 self._restart_timers_if_restored(state, time)
             return state
 
@@ -71,10 +80,11 @@ class StateConfigMap(StateBackend):
             self._lease.check_owner(data)
             time = self._on_server_clock(now)
             state = self._decode(self._newest_document(data), time) or State()
+            users = self._check_owner(state, time)
             is_restored = STATE_KEY in data and self._restart_timers_if_restored(state, time)
             facts = _facts(state, time)
             change(state)
-            state.container = identify_object(self._object.read_metadata())
+            state.users, state.container = users, identify_object(self._object.read_metadata())
             document = _encode_to_fit(state, time)
             stored = self._decode(data[STATE_KEY].encode(), time) if STATE_KEY in data else None
             if synced or is_restored or not stored or _facts(state, time) != facts or _has_newer_times(stored, state):
@@ -116,6 +126,14 @@ class StateConfigMap(StateBackend):
 
     def open_other(self, location: str, topology: str) -> StateBackend:
         return StateConfigMap(self._object.namespace, topology)
+
+    def _check_owner(self, state: State, now: ClockReading) -> list[StateUser]:
+        """Return the users that a write stores, or raise ``ForeignStateError``."""
+        users = self._ownership.admit(state, now) if self._ownership else state.users
+        if users is None:
+            command = self._object.namespace.delete_command(self._object.name)
+            raise ForeignStateError(describe_other_cluster(self.location, state, command))
+        return users
 
     def _restart_timers_if_restored(self, state: State, now: ClockReading) -> bool:
         metadata = self._object.read_metadata()

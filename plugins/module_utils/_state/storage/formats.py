@@ -48,6 +48,7 @@ from .records import (
     Replica,
     Report,
     ScheduleFailure,
+    StateUser,
 )
 
 _DEPARTURE_RETENTION = 7 * 86400.0
@@ -175,6 +176,7 @@ REMOVAL = record(Removal, NUMBER, TEXT, TEXT)
 REPLICA = record(Replica, TEXT, TEXT, NODE_LIST, NUMBER)
 REPORT = record(Report, TEXTS, NUMBER)
 SCHEDULE_FAILURE = record(ScheduleFailure, TIME, TEXT)
+STATE_USER = record(StateUser, TEXT, TEXT, TEXT, TEXTS, FLAG, FLAG, FLAG)
 VERDICT = record(LastVerdict, TEXT, TIME)
 KNOWN_MEMBER = record(KnownMember, TEXT, TEXT, FLAG)
 _EVENT = plain(lambda stored: {**stored, **{key: str(stored[key]) for key in ("id", "time", "event")}})

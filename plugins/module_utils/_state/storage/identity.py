@@ -38,11 +38,12 @@ def hash_topology_without_scope(topology: Topology) -> str:
     return hash_topology_on_any_controller(replace(topology, policy=policy))
 
 
-def hash_sources(topology: Topology, with_kubeconfig: bool = True) -> str:
+def hash_sources(topology: Topology, with_kubeconfig: bool = True, with_access: bool = True) -> str:
     """Return a digest of where the topology's nodes come from, whatever its name, driver and scope."""
     identity: list[Any] = []
     for one, options in zip(topology.source.parts, get_capabilities(topology.source), strict=False):
-        identity += [one.strategy, *map(one.config.get, options.source)]
+        left_out = _ACCESS_OPTIONS if options.uses_kubernetes_api and not with_access else ()
+        identity += [one.strategy, *(one.config.get(name) for name in options.source if name not in left_out)]
         if options.uses_kubernetes_api and with_kubeconfig:
             identity.append(one.config.get("kubeconfig") or os.environ.get("KUBECONFIG"))
     return hashlib.sha256(json.dumps(identity).encode()).hexdigest()[:16]

@@ -27,6 +27,7 @@ from .sameness import Likeness, Nodes
 from .schema import State
 lazy from .config_map import StateConfigMap  # most runs need no Kubernetes client
 lazy from .namespace import open_namespace, select_access
+lazy from .ownership import Ownership
 
 _ENVIRONMENT_VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
 _DISABLED_VALUES = ("false", "no", "none", "")
@@ -75,7 +76,8 @@ def locate_state(
         if get_declared_options(source.strategy).uses_kubernetes_api
         and select_access(address, source) != select_access(address, first)
     ]
-    return StateLocation(StateConfigMap(open_namespace(address, first), topology.name), (), alternatives)
+    ownership = Ownership(cluster, not (address.context or address.kubeconfig or address.uses_pod_credentials))
+    return StateLocation(StateConfigMap(open_namespace(address, first), topology.name, ownership), (), alternatives)
 
 
 def _find_folder(directory: str, cluster: ListedCluster) -> str:

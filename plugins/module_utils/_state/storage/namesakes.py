@@ -16,6 +16,7 @@ from functools import cached_property
 from pathlib import Path
 
 from ..._model.errors import ClusterError
+from ..._model.nodes import Discovery
 from ..._model.options import Topology
 from ..._strategies import registry as strategies
 from .clock import now
@@ -26,6 +27,7 @@ from .jobs import INVENTORIES_VARIABLE, SCHEDULE_VARIABLE, detect_run_context
 from .sameness import ClusterDescription, Likeness, Nodes, compare_clusters
 from .schema import State, decode_state
 
+SCHEDULE_LABEL = "the schedule "
 _REMOTE = re.compile(rb"(?m)^\s*url\s*=\s*(?:\w+://[^/\s]*|[^/\s]*:)?/*([^?\s]+?)/?(?:\.git)?/?(?:\?\S*)?\s*$")
 """The path in the URL of a repository's first remote, without the host, which may have credentials."""
 
@@ -54,13 +56,15 @@ class ListedCluster:
     ``label``: names the run's cluster file, or its schedule. It is empty if the run has neither.
     ``reads_project``: whether the project's files may hold the nodes, so that equal options can list other clusters.
     ``is_confirmed``: whether :meth:`find_state` has shown the state to be this cluster's, so it may store the label.
+    ``last_nodes``: the nodes in the last poll that has listed any.
     """
 
     def __init__(self, topology: Topology, file: str | None) -> None:
         self.topology, self.file, self.is_confirmed = topology, file or "", False
         self.reads_project = any(one.reads_project for one in strategies.get_capabilities(topology.source))
         schedule = os.environ.get(SCHEDULE_VARIABLE)
-        self.label = f"the schedule {schedule!r}" if schedule else label_file(file)
+        self.label = f"{SCHEDULE_LABEL}{schedule!r}" if schedule else label_file(file)
+        self.last_nodes: Nodes = {}
 
     @cached_property
     def nodes(self) -> Nodes:
@@ -69,6 +73,9 @@ class ListedCluster:
             return {node.name: node.address for node in strategies.discover(self.topology.source).nodes}
         except ClusterError:
             return {}
+
+    def note_discovery(self, discovery: Discovery) -> None:
+        self.last_nodes = {node.name: node.address for node in discovery.nodes} or self.last_nodes
 
     def describe(self, nodes: Nodes) -> ClusterDescription:
         """Describe the run's cluster, given the nodes that its source lists."""
@@ -90,6 +97,7 @@ class ListedCluster:
         :param owners: more labels to which the given folder belongs.
         """
         if not self.reads_project:
+            self.is_confirmed = self.label.startswith(SCHEDULE_LABEL)  # claims ask which schedule uses a state
             return folder
         parent, name = os.path.split(folder)
         namesakes: list[str] = []
@@ -108,7 +116,7 @@ class ListedCluster:
         if found:
             self.is_confirmed = True
             return found
-        return folder if not (self.nodes and self.label) or self._may_own(states[folder], owners) else None
+        return folder if not (self.nodes and self.label) or self.may_own(states[folder], owners) else None
 
     def name_new_state(self, folder: str) -> str:
         """Return a folder beside the given one, which has the state of another cluster."""
@@ -122,7 +130,7 @@ class ListedCluster:
         name = self.topology.name
         return compare_clusters(ClusterDescription(name, self.nodes), other._replace(topology=name)) is Likeness.SAME
 
-    def _may_own(self, state: State, owners: Sequence[str]) -> bool:
+    def may_own(self, state: State, owners: Sequence[str] = ()) -> bool:
         """Judge a state that has no node of this cluster. Release 1 stored no labels, but who gave the last list."""
         if state.files or owners:
             return False

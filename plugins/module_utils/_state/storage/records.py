@@ -15,6 +15,23 @@ class Pause(NamedTuple):
     by: str = ""
 
 
+class StateUser(NamedTuple):
+    """A cluster file or a schedule whose runs use a ConfigMap.
+
+    ``label``, ``definition``, ``sources``, ``inventories``, ``is_live``: see ``ClusterDescription``.
+    ``is_by_hand``: whether the runs come from a person's machine, and not from a schedule, a pod or AWX.
+    ``is_schedule``: whether the role ``schedule`` has installed the runs.
+    """
+
+    label: str
+    definition: str
+    sources: str
+    inventories: tuple[str, ...]
+    is_live: bool
+    is_by_hand: bool
+    is_schedule: bool
+
+
 class PausedCluster(NamedTuple):
     """The cluster for which a pause was set.
 

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describes a cluster as a value, and decides whether two descriptions are of the same cluster. Does no I/O.
 
-Pauses, claims, the choice of a schedule's state and the replacement of a schedule all use :func:`compare_clusters`.
+Pauses, claims, the choice of a directory, the use of a ConfigMap and the replacement of a schedule all use
+:func:`compare_clusters`.
 """
 
 from collections.abc import Mapping, Sequence, Set
@@ -11,7 +12,7 @@ from enum import IntEnum, auto
 from typing import NamedTuple
 
 from ..._model.addresses import canonical_ip
-from .records import PausedCluster
+from .records import PausedCluster, StateUser
 from .schedules import ScheduleRecord
 from .schema import State
 
@@ -108,6 +109,25 @@ def compare_clusters(own: ClusterDescription, other: ClusterDescription) -> Like
     # Unrelated clusters may have one node of the same name.
     may_overlap = not own.members or len(own.members & {*other.members, *other.nodes}) > 1
     return Likeness.OVERLAPPING if may_overlap else Likeness.OTHER
+
+
+def compare_users(own: StateUser, ours: Nodes, other: StateUser, theirs: Nodes) -> Likeness:
+    """Compare the clusters of two runs whose topologies have the same name."""
+    if own.is_schedule and own.label == other.label:  # the role refuses to give a schedule another cluster
+        return Likeness.SAME
+    if own.is_by_hand != other.is_by_hand and not (own.is_live and other.is_live):
+        ours = dict.fromkeys(ours)  # a laptop may reach the nodes by other addresses than a pod does
+    # Other labels prove nothing, because a schedule has its own. A template lists another cluster with each inventory.
+    has_other_inventories = own.inventories and other.inventories and set(own.inventories).isdisjoint(other.inventories)
+    label = own.label if own.label == other.label and not has_other_inventories else ""
+    return compare_clusters(
+        *(
+            ClusterDescription(
+                "-", nodes, definition=one.definition, sources=one.sources, label=label, is_live=one.is_live
+            )
+            for one, nodes in ((own, ours), (other, theirs))
+        )
+    )
 
 
 def is_other_scheduled_cluster(old: ScheduleRecord, old_name: str, new: ScheduleRecord, new_name: str) -> bool:

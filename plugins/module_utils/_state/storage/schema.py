@@ -39,6 +39,7 @@ from .records import (
     Replica,
     Report,
     ScheduleFailure,
+    StateUser,
 )
 from .upgrade import upgrade
 
@@ -199,7 +200,9 @@ class State:
     copied: str = _stored(TEXT, str)
     """A digest of the state file that was last copied into this state."""
     files: list[str] = _stored(list_of(TEXT), list)
-    """The labels of the cluster files and schedules that the state belongs to, if the list of nodes is written."""
+    """The labels of the cluster files and schedules that the state belongs to. A live source stores only schedules."""
+    users: list[StateUser] = _stored(list_of(formats.STATE_USER), list)
+    """The cluster files and schedules that a ConfigMap belongs to (see ``ownership.py``)."""
     only_read: Definition | None = _optional(formats.DEFINITION, merge=lambda stored, own: own and stored)
     """The topology's definition, as long as all runs came from that file and only read the cluster."""
     container: dict[str, str] = _stored(map_of(TEXT), dict, compare=False)

@@ -6,7 +6,7 @@
 from collections.abc import Callable
 
 from ..._model.findings import Finding
-from .backend import Change, LostStateError, StateBackend, StateError
+from .backend import Change, ForeignStateError, LostStateError, StateBackend, StateError
 from .clock import ClockReading
 from .records import Definition
 from .schema import State
@@ -44,7 +44,7 @@ class StateStore:
         self.clock = backend.clock if backend else clock
         self.backend = backend
         self.problem = self.label = ""
-        self._is_lost = False
+        self._is_lost = self._is_foreign = False
         self.is_remote = bool(backend and backend.is_remote)
         self.write_delay = backend.write_delay if backend else 0.0
         self.reserve = backend.reserve if backend else None
@@ -73,6 +73,11 @@ class StateStore:
     def is_lost(self) -> bool:
         """Whether the state is damaged, so that no run may change the cluster until a person resets it."""
         return self._is_lost and not self.backend
+
+    @property
+    def is_foreign(self) -> bool:
+        """Whether the state belongs to another cluster. It then counts as lost too."""
+        return self._is_foreign and not self.backend
 
     @property
     def is_unusable(self) -> bool:
@@ -162,10 +167,12 @@ class StateStore:
         The state starts from the stored state if that is still readable, plus the updates that could not be written.
         """
         self.backend, self.problem, self._is_lost = None, str(error), isinstance(error, LostStateError)
+        self._is_foreign = isinstance(error, ForeignStateError)
         stored = None if self.is_remote else self.read_latest_state()
         self._is_unreadable = self.has_missed_updates
         consequence = _UNREADABLE_CONSEQUENCE if self.is_out_of_reach else _UNWRITABLE_CONSEQUENCE
-        self._warn(error.to_finding("Until then, runs change nothing" if self._is_lost else consequence))
+        if not self._is_foreign:  # the run fails with this error
+            self._warn(error.to_finding("Until then, runs change nothing" if self._is_lost else consequence))
         if not self._has_unwritten:
             # Discard the polls: while the back end is unusable, no run can record that a node is listed again.
             self.state = stored or self.state

@@ -87,7 +87,7 @@ def check_account(
             raise PluginError(
                 f"schedule_awx_state_namespace: {options.state_namespace} already has the {', '.join(foreign)} "
                 f"{_account_name(options)}, which this role did not create for the AWX at {options.login.server}. "
-                "Choose another schedule_name, or delete those objects if nothing uses them."
+                "Choose another namespace, or delete those objects if nothing uses them."
             )
         _check_no_other_token(session)
         _check_other_config_maps(session, config_maps, bool(own))

@@ -293,7 +293,9 @@ def test_nodes_listed_before_a_topology_was_edited_cannot_be_pruned_for_an_hour(
     before.clock.advance(60)
     after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": ["*"]})
     assert after.folder != before.folder
-    assert refusals(after.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
+    (refusal,) = after.converge(names(1, 2, 3, 4))["refusal_causes"]
+    assert refusal["reason"] == "claimed"
+    assert f"ends at {format_utc(after.clock.now.wall - 60 + 3600)}" in refusal["detail"]
     after.clock.advance(3600)
     assert pruned(after.converge(names(1, 2, 3, 4))) == [name(5)]
 
@@ -301,7 +303,6 @@ def test_nodes_listed_before_a_topology_was_edited_cannot_be_pruned_for_an_hour(
 @pytest.mark.parametrize(
     ("edit", "listed", "cause", "wait"),
     [
-        ({"strategy": "command", "config": {"argv": ["true"]}}, (1, 2, 3, 4), "has changed", 3600),
         ({"strategy": "command", "config": {"argv": ["true"]}}, (1, 6, 7, 8), "has changed", 86400),
         ({"topology": "talk"}, (1, 2, 3, 4), "renamed", 86400),
     ],

@@ -61,7 +61,7 @@ def test_nodes_that_a_trial_found_are_kept_for_the_next_installation(site):
     site.template["extra_vars"] = json.dumps(variables)
     assert compare(site, "a.cluster.yml", INVENTORY)["variables"] == variables
     compare(site, "a.cluster.yml", INVENTORY, {"chat": {"nodes": {"a@one": "one", "a@two": "two"}}}, "next")
-    with pytest.raises(PluginError, match="another schedule_name"):
+    with pytest.raises(PluginError, match=r"another schedule_name\. If .* also rename the topology chat "):
         compare(site, "a.cluster.yml", INVENTORY, {"chat": {"nodes": {"a@two": "two"}}}, "staging")
 
 

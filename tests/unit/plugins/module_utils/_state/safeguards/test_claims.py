@@ -8,6 +8,7 @@ import os
 import socket
 import subprocess
 from contextlib import nullcontext
+from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
@@ -166,3 +167,89 @@ def test_one_command_ends_the_claims_of_all_topologies(tmp_path):
     assert "2 stored states ('one', 'two')" in refusal["detail"]
     subprocess.run(["sh", "-c", refusal["detail"].split("`")[1]], check=True)
     assert pruned(chat.converge(FOUR)) == [name(5)]
+
+
+class RunsOfSchedule(RunsOfFile):
+    """Runs by hand of one definition of a topology, which a schedule may run too."""
+
+    converges = True
+
+    def converge_on_schedule(self, listed, schedule="heal"):
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("SELFHEAL_CLUSTER_SCHEDULE", schedule)
+            patch.setenv("SELFHEAL_CLUSTER_INTERVAL", "60")
+            self.converge(listed)
+        self.clock.advance(60)
+
+    def edit(self, **options):
+        self.clock.advance(60)
+        edited = {"strategy": "dns", "config": {"query": "b.example.net"}, "policy": {"prune_live": True}}
+        return RunsOfSchedule(self.file.parent.parent, self.cluster, clock=self.clock, **edited | options)
+
+    def remove(self, *members):
+        topology = self.topology
+        self.topology = replace(topology, policy=replace(topology.policy, remove=members))
+        try:
+            return pruned(self.converge(FOUR))
+        finally:
+            self.topology = topology
+
+    def assert_name_is_refused(self, cause):
+        assert self.converge(FOUR)["removable"] == []
+        with pytest.raises(RoundAborted, match=rf"stays \(claimed\): .*{cause}"):
+            self.remove(name(5))
+
+
+@pytest.fixture
+def unedited(tmp_path, host):
+    return RunsOfSchedule(tmp_path, Cluster(FIVE), **DNS)
+
+
+def test_name_overrides_the_claim_from_before_an_edit(unedited):
+    unedited.converge(FIVE)
+    edited = unedited.edit()
+    result = edited.converge(FOUR)
+    assert (refusals(result), result["removable"]) == ({name(5): "claimed"}, [name(5)])
+    assert "name it in converge_remove" in result["refusal_causes"][0]["detail"]
+    assert edited.remove(*result["removable"]) == [name(5)]
+
+
+@pytest.mark.parametrize("has_earlier_state", [False, True])
+def test_name_does_not_override_the_claim_of_another_topology(tmp_path, unedited, has_earlier_state):
+    RunsOfSchedule(tmp_path, unedited.cluster, clock=unedited.clock, topology="web", **DNS).converge(FIVE)
+    if has_earlier_state:
+        unedited.converge(FIVE)
+    unedited.edit().assert_name_is_refused("'web'")
+
+
+def test_name_does_not_override_a_second_inventory_that_still_runs(unedited):
+    unedited.converge(FIVE)
+    edited = unedited.edit()
+    edited.converge(FOUR)
+    edited.clock.advance(60)
+    unedited.converge(FIVE)
+    edited.assert_name_is_refused("another inventory")
+
+
+@pytest.mark.parametrize("runs_meanwhile", [0, 2])
+def test_name_overrides_the_claim_once_the_schedule_is_installed_again(unedited, runs_meanwhile):
+    unedited.converge_on_schedule(FIVE)
+    edited = unedited.edit()
+    edited.assert_name_is_refused("Install the schedule again")
+    for _run in range(runs_meanwhile):
+        unedited.converge_on_schedule(FIVE)
+        edited.assert_name_is_refused("Install the schedule again")
+    edited.converge_on_schedule(FOUR)
+    assert edited.remove(name(5)) == [name(5)]
+
+
+def test_name_overrides_the_claim_only_once_a_second_schedule_has_stopped(unedited):
+    unedited.converge_on_schedule(FIVE)
+    edited = unedited.edit()
+    for _run in range(2):
+        edited.converge_on_schedule(FOUR, "second")
+        edited.assert_name_is_refused("schedule still uses")
+        unedited.converge_on_schedule(FIVE)
+    edited.clock.advance(7200)
+    assert refusals(edited.converge(FOUR)) == {name(5): "claimed"}
+    assert edited.remove(name(5)) == [name(5)]

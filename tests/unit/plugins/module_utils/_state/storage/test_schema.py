@@ -43,6 +43,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.re
     Replica,
     Report,
     ScheduleFailure,
+    StateUser,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import (
     DamagedStateError,
@@ -134,6 +135,7 @@ EVERY_FIELD = State(
     pause=Pause(2e9, "why", "who"),
     paused_cluster=PausedCluster("app.cluster.yml of ops", "/ops/app.cluster.yml", "1f", "2e", "erlang", {"a@b": None}),
     files=["app.cluster.yml of ops"],
+    users=[StateUser("app.cluster.yml of ops", "1f", "2e", ("staging",), True, True, False)],
     maintenance={"a": MaintenanceRecord(2e9, "1", "alias", "holder", "a", "pod", ("a", "b"), True, "stopped")},
     holds=[Hold("connect", ("d",), "add", "loss", 1e9, 2e9, 2, ("a", "b"))],
     baseline=Baseline(1e9, (StepKey("connect", "d"),), (("a", "b"),), {"a": "7"}, {"1": "a"}, True, False, True),
