@@ -202,6 +202,8 @@ def open_state(
     copy = identify_copy(cluster_file, is_scheduled, loops)
     state = TopologyState(topology, backend, lock_timeout, context, clock, copy)
     if is_trial():
+        if state.store.is_foreign:  # every scheduled run would fail
+            raise StateError(state.store.problem)
         state = _copy_state_for_trial(state, topology, copy)
         state.pause = PauseSwitch(state.store, cluster, neighbours)
         may_lack_volume = bool(job) and not awx_job and not (backend and backend.is_remote)
