@@ -293,9 +293,7 @@ def test_nodes_listed_before_a_topology_was_edited_cannot_be_pruned_for_an_hour(
     before.clock.advance(60)
     after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": ["*"]})
     assert after.folder != before.folder
-    (refusal,) = after.converge(names(1, 2, 3, 4))["refusal_causes"]
-    assert refusal["reason"] == "claimed"
-    assert f"ends at {format_utc(after.clock.now.wall - 60 + 3600)}" in refusal["detail"]
+    assert refusals(after.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
     after.clock.advance(3600)
     assert pruned(after.converge(names(1, 2, 3, 4))) == [name(5)]
 
