@@ -14,7 +14,10 @@ from tests.harness.erlang.beam import beams, is_whole, join, static_mesh
 def test_printed_command_removes_the_host_that_the_pattern_excludes(tmp_path):
     with beams(3) as nodes:
         join(nodes)
-        lines = (f"web{number} ansible_host={node.name.partition('@')[2]} node={node.name}" for number, node in enumerate(nodes, 1))
+        lines = (
+            f"web{number} ansible_host={node.name.partition('@')[2]} node={node.name}"
+            for number, node in enumerate(nodes, 1)
+        )
         (tmp_path / "hosts.ini").write_text("\n".join(("[web]", *lines)))
         ansible = Ansible(tmp_path)
 

@@ -120,6 +120,7 @@ def test_state_of_release_2_is_read_and_written_back_whole():
         "dropped_by": {"app@127.216.0.4": ["6a55115835f3"]},
         "removed": {},
         "source_kinds": {},
+        "users": [],
     }
 
 

@@ -210,7 +210,7 @@ def test_name_overrides_the_claim_from_before_an_edit(unedited):
     edited = unedited.edit()
     result = edited.converge(FOUR)
     assert (refusals(result), result["removable"]) == ({name(5): "claimed"}, [name(5)])
-    advice = "ends at 2027-01-15 09:00:00 UTC. To remove the member now, name it in converge_remove"
+    advice = "ends at 2027-01-15 09:00 UTC. To remove the member now, name it in converge_remove"
     assert advice in result["refusal_causes"][0]["detail"]
     assert edited.remove(*result["removable"]) == [name(5)]
 
