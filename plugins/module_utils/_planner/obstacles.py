@@ -127,8 +127,6 @@ class _Trial:
                 return found
             if later == refusal:
                 return found
-            if later.reason == refusal.reason == Reason.CLAIMED:  # no name overrides another topology's claim
-                return found
             refusal = later
 
     def name_members(self, steps: Sequence[Action]) -> tuple[str, ...]:
