@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import find_connected_groups
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import undesired_members
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
@@ -18,7 +19,7 @@ from hypothesis import strategies as st
 from tests.harness.planner import plan
 
 from .plans import EXCLUSIVE, JOINS_ALONE, PAIRWISE, TRANSITIVE
-from .scenarios import OBSTACLES, REAL_RULES, SHARED_LIST_RULES, any_rules, arbitrary_scenarios, real_rules, scenarios
+from .scenarios import OBSTACLES, REAL_RULES, SHARED_LIST_RULES, any_rules, arbitrary_scenarios, real_rules, scenarios, some_names
 
 
 @pytest.mark.parametrize(
@@ -84,6 +85,30 @@ def check_prunes(scenario) -> None:
     if rules.leaves_itself:
         down = frozenset().union(*(view.down for view in observation.views.values()))
         assert pruned <= frozenset(observation.views) | down
+
+
+@given(scenarios(real_rules | any_rules) | arbitrary_scenarios(real_rules | any_rules), st.data())
+def test_written_list_disconnects_no_running_member_without_its_name_or_prune_live(scenario, data) -> None:
+    running = scenario.observation.responding_or_linked_nodes
+    named = data.draw(st.none() | some_names.map(sorted).map(tuple))
+    policy = dataclasses.replace(scenario.policy, prune_live=data.draw(st.sampled_from([None, False])), remove=named)
+    inputs = scenario._replace(policy=policy)
+    found = plan(*inputs, written=scenario.observation.members)
+    assert {action.node for action in found.prunes} & running <= set(named or ())
+    if named is not None:  # the kind of source does not matter to a removal by name
+        assert found.prunes == inputs.plan().prunes
+
+
+@given(scenarios(real_rules | any_rules), some_names)
+def test_member_that_only_another_list_has_had_is_never_pruned_without_its_name(scenario, foreign) -> None:
+    absence = dataclasses.replace(scenario.absence, of_other_lists=dict.fromkeys(foreign, "why"))
+    assert foreign.isdisjoint(action.node for action in scenario._replace(absence=absence).plan().prunes)
+
+
+@given(scenarios() | arbitrary_scenarios(), some_names)
+def test_withheld_node_is_on_neither_end_of_a_connect(scenario, withheld) -> None:
+    found = plan(*scenario, gates=dataclasses.replace(NO_STORED_STATE, withheld=dict.fromkeys(withheld, "why")))
+    assert withheld.isdisjoint(end for action in found.connects for end in (action.node, action.observer))
 
 
 @given(scenarios() | arbitrary_scenarios())

@@ -1,0 +1,205 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A written list may be out of date, so it removes a running member only by name or with ``prune_live``."""
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import SourceListing
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.named_removals import find_removable_members
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.obstacles import explain_obstacles
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
+
+from .plans import AT_ONCE, IRREVERSIBLE, PAIRWISE, discovered, listing, mesh, name, names, seen_down, table, without
+
+GONE = name(4)
+WRITTEN = discovered(1, 2, 3)
+GENERATED = WRITTEN.derive(is_generated=True)
+RUNNING = mesh((1, 2, 3, 4))
+DEAD = seen_down(RUNNING, 4)
+HORDE = replace(RUNNING, views={key: replace(view, fragile="Horde") for key, view in RUNNING.views.items()})
+VOTING = VotingRules(reversible=False)
+NAMED = {"remove": (GONE,)}
+DELAY = {"absent_for": 300.0, "absent_for_live": 300.0, "absent_from_generated": 300.0}
+
+
+def planner(discovery, **evidence):
+    def plan_with(policy, seen, rules):
+        absence = AbsenceEvidence(clock=str, once_listed=seen.members, **evidence)
+        return plan(discovery, seen, policy, rules, absence=absence, gates=NO_STORED_STATE)
+
+    return plan_with
+
+
+def decide(discovery=WRITTEN, seen=RUNNING, rules=PAIRWISE, evidence=frozendict(), member=GONE, **policy):
+    actions = planner(discovery, **evidence)(replace(AT_ONCE, **policy), seen, rules).actions
+    return next(one for one in actions if one.node == member)
+
+
+def fate(**inputs):
+    action = decide(**inputs)
+    return "prune" if action.kind == "prune" else action.reason
+
+
+def mixed(written_basename="app"):
+    """Return a discovery in which a generated source lists the nodes 1 and 2, and a written list has one more."""
+    extra = f"{written_basename}@10.0.0.3"
+    listings = (
+        SourceListing("DNS", names(1, 2), "app", is_generated=True),
+        SourceListing("the list", frozenset([extra]), written_basename),
+    )
+    return listing([*sorted(names(1, 2)), extra]).derive(listings=listings, is_generated=True)
+
+
+@pytest.mark.parametrize(
+    ("inputs", "expected"),
+    [
+        pytest.param({}, "prune_live", id="running"),
+        pytest.param({"seen": without(RUNNING, 4)}, "prune_live", id="unreachable but linked"),
+        pytest.param({"seen": DEAD}, "prune", id="dead"),
+        pytest.param({"discovery": GENERATED}, "prune", id="generated"),
+        pytest.param(NAMED, "prune", id="named"),
+        pytest.param({"remove": ()}, "not_named", id="not named"),
+        pytest.param({"prune_live": True}, "prune", id="prune_live"),
+        pytest.param({"prune_live": False}, "prune_live", id="forbidden"),
+        pytest.param({"prune_live": False, **NAMED}, "prune_live", id="forbidden and named"),
+        pytest.param({"prune_live": False, "seen": DEAD}, "prune", id="forbidden and dead"),
+        pytest.param({"prune_unauthoritative": True}, "prune_live", id="prune_unauthoritative"),
+        pytest.param(DELAY, "prune_live", id="during a delay"),
+        pytest.param({**DELAY, "evidence": {"missing": {GONE: 9000.0}}}, "prune_live", id="after a delay"),
+        pytest.param({**DELAY, "prune_live": True}, "not_yet", id="prune_live keeps the delay"),
+        pytest.param({"rules": IRREVERSIBLE}, "prune_live", id="irreversible"),
+        pytest.param({"rules": IRREVERSIBLE, **NAMED}, "prune_live", id="irreversible and named"),
+        pytest.param({"rules": IRREVERSIBLE, "prune_live": True}, "prune", id="irreversible with prune_live"),
+        pytest.param({"seen": HORDE}, "reconnects", id="Horde"),
+        pytest.param({"seen": HORDE, **NAMED}, "prune", id="Horde and named"),
+        pytest.param({"seen": HORDE, "prune_live": True}, "prune", id="Horde with prune_live"),
+    ],
+)
+def test_written_list_removes_a_running_member_only_by_name_or_with_prune_live(inputs, expected):
+    assert fate(**inputs) == expected
+
+
+@pytest.mark.parametrize(
+    ("inputs", "expected"),
+    [
+        ({}, "empty"),
+        ({"allow_empty": True}, "prune_live"),
+        ({"allow_empty": True, **NAMED}, "prune"),
+        ({"allow_empty": True, "prune_live": True}, "prune"),
+        (NAMED, "empty"),
+        ({"prune_live": True}, "empty"),
+    ],
+)
+def test_empty_list_needs_allow_empty_as_well(inputs, expected):
+    assert fate(discovery=discovered(), **inputs) == expected
+
+
+@pytest.mark.parametrize(
+    ("inputs", "expected"),
+    [
+        pytest.param({}, "prune_live", id="either may have listed it"),
+        pytest.param({"evidence": {"only_generated": names(4)}}, "prune", id="only the generated source has"),
+        pytest.param({"evidence": {"only_generated": names(1, 2)}}, "prune_live", id="the written list has"),
+        pytest.param({"discovery": mixed("worker")}, "prune", id="the written list has another basename"),
+        pytest.param({"seen": DEAD}, "prune", id="dead"),
+        pytest.param(NAMED, "prune", id="named"),
+    ],
+)
+def test_rule_holds_for_the_written_part_of_several_sources(inputs, expected):
+    assert fate(**{"discovery": mixed(), **inputs}) == expected
+
+
+@pytest.mark.parametrize("is_generated", [False, True])
+@pytest.mark.parametrize(
+    ("seen", "policy", "expected"),
+    [
+        (table("abcx"), {}, "prune_live"),
+        (table("abcx"), {"remove": ("x",)}, "prune_live"),
+        (table("abcx"), {"prune_live": True}, "prune"),
+        (table("abc", dead="x"), {}, "prune"),
+    ],
+)
+def test_table_has_the_same_rules_for_any_source(is_generated, seen, policy, expected):
+    discovery = listing("abc").derive(is_generated=is_generated)
+    assert fate(discovery=discovery, seen=seen, rules=VOTING, member="x", scope=("*",), **policy) == expected
+
+
+def test_member_that_stays_does_not_use_up_the_limit_of_a_dead_member():
+    seen = seen_down(mesh((1, 2, 3, 4, 5)), 5)
+    assert [fate(seen=seen, member=name(one), max_prune="1") for one in (4, 5)] == ["prune_live", "prune"]
+
+
+def test_refusal_advises_the_name_and_not_the_option_that_evicts_guests():
+    action = decide()
+    assert ("converge_remove" in action.detail, "prune_live" in action.detail) == (True, False)
+    assert not action.is_draining
+
+
+def advise(discovery=WRITTEN, seen=RUNNING, rules=PAIRWISE, evidence=frozendict(), **options):
+    """Return the members that a name removes, the variables of the other overrides, and whether a refusal has grown."""
+    policy, plan_with = replace(AT_ONCE, **options), planner(discovery, **evidence)
+    planned = plan_with(policy, seen, rules)
+    removable = find_removable_members(planned, seen, policy, lambda named: plan_with(named, seen, rules))
+    explained, overrides = explain_obstacles(planned, discovery, (policy, seen, rules), plan_with, {})
+    return removable, [one.variables for one in overrides], explained != planned
+
+
+OTHER_LIST = {"of_other_lists": {GONE: "a laptop has listed it"}}
+WITH_SWITCH = {"converge_remove": [GONE], "converge_policy_override": {"prune_live": True}}
+
+
+@pytest.mark.parametrize(
+    ("inputs", "expected"),
+    [
+        pytest.param({}, ([GONE], [], False), id="the name is enough"),
+        pytest.param(DELAY, ([GONE], [], False), id="the name also ends the delay"),
+        pytest.param({"evidence": OTHER_LIST}, ([GONE], [], False), id="member of another list"),
+        pytest.param({"prune_live": False}, ([], [WITH_SWITCH], False), id="forbidden"),
+        pytest.param({"rules": IRREVERSIBLE}, ([], [WITH_SWITCH], False), id="irreversible"),
+        pytest.param({"min_nodes": 4}, ([], [], True), id="the name would meet min_nodes"),
+    ],
+)
+def test_switch_is_offered_only_if_the_name_is_not_enough(inputs, expected):
+    assert advise(**inputs) == expected
+
+
+def test_each_of_several_running_members_can_be_named():
+    assert advise(seen=mesh((1, 2, 3, 4, 5)), max_prune="1") == ([name(4), name(5)], [], False)
+
+
+@pytest.mark.parametrize("discovery", [WRITTEN, GENERATED], ids=["written", "generated"])
+@pytest.mark.parametrize("seen", [RUNNING, DEAD], ids=["running", "dead"])
+@pytest.mark.parametrize(
+    ("policy", "expected"),
+    [({}, "superseded"), ({"prune_live": True, "prune_unauthoritative": True}, "superseded"), (NAMED, "prune")],
+)
+def test_member_that_only_another_list_has_had_needs_its_name(discovery, seen, policy, expected):
+    assert fate(discovery=discovery, seen=seen, evidence=OTHER_LIST, **policy) == expected
+
+
+@pytest.mark.parametrize(
+    ("missing", "restarted", "policy", "expected"),
+    [
+        (299.0, GONE, {}, ("not_yet", "the schedule lists it")),
+        (299.0, name(5), {}, ("not_yet", "can be pruned at")),
+        (300.0, GONE, {}, ("not_desired", "does not list")),
+        (0.0, GONE, NAMED, ("not_desired", "does not list")),
+    ],
+)
+def test_no_time_is_promised_while_a_schedule_restarts_the_delay(missing, restarted, policy, expected):
+    evidence = {"missing": {GONE: missing}, "restarted": {restarted: "the schedule lists it"}}
+    action = decide(seen=DEAD, evidence=evidence, **DELAY, **policy)
+    texts = ("the schedule lists it", "can be pruned at", "does not list")
+    assert (action.reason, *(text for text in texts if text in action.detail)) == expected
+
+
+@pytest.mark.parametrize(("key", "reason"), [("restarted", "not_yet"), ("of_other_lists", "superseded")])
+def test_facts_of_other_lists_are_found_under_the_name_in_the_source(key, reason):
+    evidence = {"known": {"x": "host"}, key: {"host": "why"}}
+    action = decide(listing("abc"), table("abc", dead="x"), VOTING, evidence, "x", scope=("*",), **DELAY)
+    assert (action.reason, action.detail) == (reason, "why")
