@@ -265,7 +265,7 @@ def test_loop_reports_when_a_pause_begins_and_ends(loop, tmp_path) -> None:
 def test_max_prune_applies_across_all_runs_of_a_loop_and_each_refusal_is_emitted_once(loop) -> None:
     shrinking = [discovered(*range(1, left + 1)) for left in (10, 9, 8, 7, 6, 5)]
     scenario = Scenario(SimulatedDriver(Cluster(names(*range(1, 11)))), shrinking)
-    result = loop(scenario, LoopTiming(duration=60, interval=5), max_prune="3")
+    result = loop(scenario, LoopTiming(duration=60, interval=5), max_prune="3", prune_live=True)
     assert kinds(scenario.emitted) == [
         ("left", name(10)),
         ("left", name(9)),

@@ -30,7 +30,8 @@ def generated(listed):
 
 def fates(discovery, observation, rules=PAIRWISE, known=(), **options):
     policy = parse_policy({"scope": ["app@*"], "confirmations": 1, **NO_DELAY, **options}, {})
-    actions = plan(discovery, observation, policy, rules, guests=observation.members - names(*known)).actions
+    guests = observation.members - names(*known)
+    actions = plan(discovery, observation, policy, rules, guests=guests, written=names(*known)).actions
     return {one.node: one.reason for one in actions if one.node not in discovery.names}
 
 
@@ -47,7 +48,7 @@ def guests(result):
         (generated(THREE), {"known": [4]}, "not_desired"),
         (generated(THREE), {"rules": replace(PAIRWISE, comes_back=True)}, "not_desired"),
         (discovered(1, 2, 3), {}, "guest"),
-        (discovered(1, 2, 3), {"known": [4]}, "not_desired"),
+        (discovered(1, 2, 3), {"known": [4]}, "prune_live"),
         (discovered(1, 2, 3), {"prune_live": True}, "not_desired"),
     ],
 )
@@ -146,11 +147,12 @@ def test_member_that_awaits_its_removal_is_no_guest_after_an_edit_of_the_scope(t
 
 def test_scope_that_the_refusal_suggests_lets_the_next_run_prune(tmp_path):
     before = Runs(tmp_path, Cluster(FOUR), policy={"scope": None})
-    before.converge(FOUR)
-    (refusal,) = before.converge(THREE)["refusal_causes"]
+    before.converge(generated(FOUR))
+    (refusal,) = before.converge(generated(THREE))["refusal_causes"]
     scope = yaml.safe_load(refusal["detail"].partition("such as ")[2])
     before.clock.advance(60)
-    assert pruned(Runs(tmp_path, before.cluster, before.clock, policy={"scope": scope}).converge(THREE)) == [name(4)]
+    after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": scope, **NO_DELAY})
+    assert pruned(after.converge(generated(THREE))) == [name(4)]
 
 
 @pytest.mark.parametrize(

@@ -112,8 +112,19 @@ def test_member_that_is_declared_dead_is_the_only_one_that_changes_for_the_next_
     ],
 )
 def test_each_option_is_tried_once_and_not_offered_if_the_refusal_stays(refusal, entry, count):
-    (detail,), overrides = explain(lambda _policy: refusal, cluster(entry))
-    assert (detail == refusal.detail, detail.startswith("there are 2 "), overrides) == (count == 1, count == 2, [])
+    tried = []
+    (detail,), overrides = explain(lambda policy: tried.append(policy) or refusal, cluster(entry))
+    assert (detail, len(tried), overrides) == (refusal.detail, count, [])
+
+
+@pytest.mark.parametrize(
+    "refusal", [refuse("no_answer"), refuse("last_copy", doubted=("q",)), refuse("drain"), refuse("not_yet")]
+)
+def test_option_is_not_tried_again_if_the_refusal_only_changes_its_text(refusal):
+    texts = iter("abcdef")
+    seen = cluster(member(is_unconfirmed=True))
+    (detail,), overrides = explain(lambda _policy: refusal._replace(detail=next(texts)), seen)
+    assert (detail.startswith("there are 2 "), overrides) == (True, [])
 
 
 @pytest.mark.parametrize(
@@ -192,12 +203,13 @@ def test_naming_a_member_is_not_tried_for_a_connect():
     ],
 )
 def test_only_refusals_that_an_option_may_override_are_explained(refusal, rules, is_explained):
-    details, _overrides = explain(lambda _policy: refusal, cluster(member()), rules=rules)
+    answers = iter([refusal, refuse("min_nodes", kind=refusal.refused)])
+    details, _overrides = explain(lambda _policy: next(answers), cluster(member()), rules=rules)
     assert (details != [refusal.detail]) is is_explained
 
 
-def test_running_member_of_a_mesh_needs_its_name_and_the_switch():
-    _details, (override,) = explain(needs_switch, lettered("ax"), "a", PAIRWISE)
+def test_running_member_of_a_mesh_needs_its_name_and_the_switch_if_prune_live_is_false():
+    _details, (override,) = explain(needs_switch, lettered("ax"), "a", PAIRWISE, prune_live=False)
     assert override.variables == {"converge_remove": ["x"], "converge_policy_override": {"prune_live": True}}
 
 
@@ -216,7 +228,7 @@ def test_unreachable_member_of_a_mesh_cannot_be_declared_dead():
     def planner(policy):
         return allow() if policy.silent_is_dead else refuse("no_answer" if policy.prune_live else "prune_live")
 
-    assert not explain(planner, lettered("ax"), "a", PAIRWISE)[1]
+    assert not explain(planner, lettered("ax"), "a", PAIRWISE, prune_live=False)[1]
 
 
 @pytest.mark.parametrize("later", [allow(), refuse("too_few_desired")])

@@ -19,7 +19,16 @@ from hypothesis import strategies as st
 from tests.harness.planner import plan
 
 from .plans import EXCLUSIVE, JOINS_ALONE, PAIRWISE, TRANSITIVE
-from .scenarios import OBSTACLES, REAL_RULES, SHARED_LIST_RULES, any_rules, arbitrary_scenarios, real_rules, scenarios, some_names
+from .scenarios import (
+    OBSTACLES,
+    REAL_RULES,
+    SHARED_LIST_RULES,
+    any_rules,
+    arbitrary_scenarios,
+    real_rules,
+    scenarios,
+    some_names,
+)
 
 
 @pytest.mark.parametrize(

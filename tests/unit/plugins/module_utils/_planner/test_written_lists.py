@@ -120,7 +120,7 @@ def test_rule_holds_for_the_written_part_of_several_sources(inputs, expected):
     [
         (table("abcx"), {}, "prune_live"),
         (table("abcx"), {"remove": ("x",)}, "prune_live"),
-        (table("abcx"), {"prune_live": True}, "prune"),
+        (table("abcx"), {"prune_live": True}, "drain"),
         (table("abc", dead="x"), {}, "prune"),
     ],
 )

@@ -129,8 +129,8 @@ class Scene(Runs):
     """
 
     def __init__(self, place, driver, options=(), **policy):
-        no_guests = {"prune_live": True} if driver.rules.is_mesh else {}
-        super().__init__(place, driver.cluster, policy={"absent_for": 0, **no_guests, **policy}, **dict(options))
+        prunes_live = {} if driver.rules.keeps_table else {"prune_live": True}
+        super().__init__(place, driver.cluster, policy={"absent_for": 0, **prunes_live, **policy}, **dict(options))
         self.driver, self.is_remote, self._changes = driver, False, []
         self.copy = ProjectCopy()
 

@@ -72,7 +72,7 @@ def test_connect_that_costs_links_waits_from_a_minute_to_an_hour(tmp_path):
 
 
 def test_other_repairs_go_on_during_a_hold(tmp_path):
-    runs = Runs(tmp_path, FragileCluster([*MESH, Z], [X], [Y]), policy={"absent_for": 0})
+    runs = RunsWithoutGuests(tmp_path, FragileCluster([*MESH, Z], [X], [Y]), policy={"absent_for": 0})
     harm_of(runs, [*MESH, Z, X])
     result = runs.converge([*MESH, X, Y])
     assert (pruned(result), refusals(result)) == ([Z], {X: "held"})

@@ -56,10 +56,14 @@ def pruned_in_two_hours(before, after, from_source=False, interval=60, **policy)
 
 def pruned(strategy, config, poll, interval, **policy):
     """Return the nodes that a two-hour loop prunes."""
+
+    async def generated(attempt: int, pause: float) -> Discovery:
+        return (await poll(attempt, pause)).derive(is_generated=True)
+
     config = {**config, "node_basename": "app"}
     topology = parse_topology({"topology": "chat", "strategy": strategy, "config": config, "policy": policy})
     history = LoopHistory("chat", False, lambda _event: None)
-    reconciler = Reconciler(topology, SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), history.record, poll)
+    reconciler = Reconciler(topology, SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), history.record, generated)
     run(ReconcileLoop(reconciler, history, topology.source, 5, LoopTiming(duration=2 * HOUR, interval=interval)).run())
     return [link["node"] for link in history.build_module_result()["pruned"]]
 

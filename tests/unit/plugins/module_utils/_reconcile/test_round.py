@@ -291,12 +291,13 @@ def test_only_a_mesh_puts_joins_first(tmp_path):
     assert scene.steps == [(PRUNE, D), (CONNECT, X)]
 
 
-def test_copy_with_a_superseded_list_removes_nothing_and_names_its_override(tmp_path):
+def test_schedule_keeps_the_member_of_another_list_and_offers_its_removal_by_name(tmp_path):
     scene = Scene(tmp_path, Mesh(THREE, [D]))
     for copy, listed in (("old", THREE), ("new", FOUR), ("old", THREE)):
-        scene.copy = ProjectCopy(copy)
+        scene.copy = ProjectCopy(copy, is_schedule=copy == "old")
         result = scene.converge(listed)
-    assert (scene.steps, [one["reason"] for one in result["overrides"]]) == ([(CONNECT, D)], ["superseded"])
+    assert (scene.steps, refusals(result)) == ([(CONNECT, D)], {D: "superseded"})
+    assert (result["removable"], result["overrides"]) == ([D], [])
 
 
 def test_change_stays_pending_if_no_member_responds_after_it(tmp_path):
@@ -381,10 +382,10 @@ def test_run_waits_until_the_members_agree_about_its_removal(tmp_path):
     assert scene.converge(THREE)["verdict"] == "whole"
 
 
-def test_superseded_list_does_not_allow_a_second_disconnect(tmp_path):
+def test_schedule_with_an_old_list_does_not_allow_a_second_disconnect(tmp_path):
     scene = Scene(tmp_path, Mesh(FOUR))
     for copy, listed in (("old", FOUR), ("new", THREE)) * 2:
-        scene.copy = ProjectCopy(copy)
+        scene.copy = ProjectCopy(copy, is_schedule=copy == "old")
         scene.cluster.complete(FOUR)
         scene.converge(listed)
     assert scene.steps == [(PRUNE, D)]

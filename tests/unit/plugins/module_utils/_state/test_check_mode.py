@@ -28,7 +28,7 @@ def test_first_check_creates_no_state(tmp_path):
 
 
 def test_check_predicts_the_end_of_a_delay_and_does_not_hasten_it(tmp_path):
-    runs = Runs(tmp_path, Cluster(FOUR), policy={"absent_for": 300})
+    runs = Runs(tmp_path, Cluster(FOUR), policy={"absent_for": 300, "prune_live": True})
     runs.converge(FOUR)
     for _run in range(3):
         assert refusals(runs.converge(THREE)) == {name(4): "not_yet"}
@@ -41,7 +41,9 @@ def test_check_predicts_the_end_of_a_delay_and_does_not_hasten_it(tmp_path):
 
 
 def test_check_of_a_mistaken_list_claims_nothing(tmp_path):
-    runs, other = (Runs(tmp_path, Cluster(FOUR), topology=one) for one in ("chat", "draft"))
+    runs, other = (
+        Runs(tmp_path, Cluster(FOUR), topology=one, policy={"prune_live": True}) for one in ("chat", "draft")
+    )
     runs.converge(FOUR)
     other.converge(FOUR, check=True)
     assert pruned(runs.converge(THREE)) == [name(4)]

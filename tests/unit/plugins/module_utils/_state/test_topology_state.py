@@ -106,7 +106,7 @@ def test_new_node_does_not_inherit_the_absence_time_of_a_pruned_node_with_its_na
 
 
 def test_empty_discoveries_neither_start_nor_advance_an_absence_timer(tmp_path: Path) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5))
     for listed in (*[names()] * 9, names(1, 2, 3, 4), names()):
         runs.clock.advance(200)
@@ -120,7 +120,7 @@ def test_empty_discoveries_neither_start_nor_advance_an_absence_timer(tmp_path: 
 
 
 def test_discoveries_whose_nodes_are_all_unreachable_do_not_count_towards_absence_time(tmp_path: Path) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5, 9))
     for _poll in range(9):
         runs.clock.advance(200)
@@ -263,7 +263,7 @@ class CrossCheckedRuns(Runs):
     running = names(5)
 
     async def _discover(self, found: Discovery, attempt: int) -> Discovery:
-        return replace(found, still_running=self.running) if attempt else found
+        return replace(found, still_running=self.running if attempt else frozenset(), is_generated=True)
 
 
 def test_running_pod_missing_from_the_endpoints_cannot_be_pruned_by_other_topologies(tmp_path: Path) -> None:
@@ -291,11 +291,12 @@ def test_nodes_listed_before_a_topology_was_edited_cannot_be_pruned_for_an_hour(
     before = Runs(tmp_path, Cluster(FIVE))
     before.converge(FIVE)
     before.clock.advance(60)
-    after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": ["*"]})
+    after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": ["*"], "absent_for": 0})
+    four = discovered(1, 2, 3, 4).derive(is_generated=True)
     assert after.folder != before.folder
-    assert refusals(after.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
+    assert refusals(after.converge(four)) == {name(5): "claimed"}
     after.clock.advance(3600)
-    assert pruned(after.converge(names(1, 2, 3, 4))) == [name(5)]
+    assert pruned(after.converge(four)) == [name(5)]
 
 
 @pytest.mark.parametrize(

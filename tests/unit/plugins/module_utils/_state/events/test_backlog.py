@@ -21,7 +21,7 @@ A, B, C, D = NODES = [f"app@10.0.0.{number}" for number in range(1, 5)]
 
 @pytest.fixture
 def runs(tmp_path):
-    made = HookedRuns(tmp_path, Cluster(NODES))
+    made = HookedRuns(tmp_path, Cluster(NODES), policy={"prune_live": True})
     assert made.converge(NODES)["events"] == []
     return made
 

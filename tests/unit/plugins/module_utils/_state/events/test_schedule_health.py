@@ -63,7 +63,7 @@ def test_schedule_with_an_outdated_list_is_blocked(tmp_path):
     runs = Copies(tmp_path)
     for copy, listed in ((SCHEDULE, OLD), ("laptop", NEW), (SCHEDULE, OLD)):
         runs(copy).converge(listed)
-    assert "laptop has used a newer node list" in trouble(runs, listed=NEW)["schedule_failing"]
+    assert "laptop has listed the member" in trouble(runs, listed=NEW)["schedule_failing"]
     runs(SCHEDULE).converge(NEW)
     assert not trouble(runs, listed=NEW)
 

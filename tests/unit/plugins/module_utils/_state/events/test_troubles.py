@@ -56,7 +56,7 @@ class Life(HookedRuns):
 
 @pytest.fixture
 def life(tmp_path):
-    made = Life(tmp_path, Cluster(NODES), policy={"absent_for": "10m"})
+    made = Life(tmp_path, Cluster(NODES), policy={"absent_for": "10m", "prune_live": True})
     made.converge(NODES)
     return made
 

@@ -39,13 +39,14 @@ class Polls(Runs):
 
     def __init__(self, place, is_remote=False, absent_for=300, **options):
         super().__init__(place, Cluster(ALL), policy={"absent_for": absent_for, "confirmations": 2}, **options)
-        self.is_remote = is_remote
+        self.is_remote, self.is_read_only = is_remote, True
 
     def open_state(self, **options):
         backend = StateFiles(str(self.folder), self.clock)
         backend.is_remote = self.is_remote
         state = TopologyState(self.topology, backend, **options)
         state.copies.is_read_only = False
+        state.recorder.run = replace(state.recorder.run, is_read_only=self.is_read_only)
         return state
 
     def observe(self):
@@ -70,11 +71,13 @@ def read_evidence(state):
     return read_absence_evidence(state, Discovery.complete([]), Observation({}))
 
 
-def test_superseded_list_ends_no_absence(tmp_path):
-    polls, old, new = Polls(tmp_path), ProjectCopy("old", "old"), ProjectCopy("new", "new")
+@pytest.mark.parametrize("is_schedule", [False, True])
+def test_any_list_that_has_the_member_ends_its_absence(tmp_path, is_schedule):
+    polls, old, new = Polls(tmp_path), ProjectCopy("old", "old", is_schedule), ProjectCopy("new", "new")
+    polls.is_read_only = False
     polls.poll(EVERY_NODE, 10, copy=old)
     assert polls.poll(listing(A, C), 10, 10, copy=new) == {B: 10}
-    assert polls.poll(EVERY_NODE, 10, copy=old) == {B: 10}
+    assert polls.poll(EVERY_NODE, 10, copy=old) == {}
 
 
 def test_partial_discovery_starts_no_absence(tmp_path):

@@ -170,7 +170,7 @@ def test_state_file_stays_valid_if_the_run_is_killed_at_any_write(tmp_path: Path
 
 @pytest.mark.parametrize("call", ["open", "replace", "pwrite"])
 def test_history_keeps_its_newer_half_if_the_run_is_killed_while_trimming_it(tmp_path: Path, monkeypatch, call) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE))
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE))
     runs.inspect(FIVE)
     file = runs.folder / "changes.jsonl"
     long = b'{"event": "joined"}\n' * 20_000
@@ -268,7 +268,7 @@ def test_node_is_connected_while_the_state_file_is_unreadable(runs: Runs, monkey
 @pytest.mark.parametrize("file", ["state.json", "state.copy.json"])
 @pytest.mark.parametrize("damage", [lambda path: os.truncate(path, 40), lambda path: os.truncate(path, 0), os.unlink])
 def test_pause_survives_damage_to_either_file(tmp_path: Path, file, damage) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE))
+    runs = RunsWithoutGuests(tmp_path, Cluster(FIVE))
     runs.converge(FIVE)
     runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     damage(runs.folder / file)

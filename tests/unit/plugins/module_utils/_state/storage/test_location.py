@@ -128,7 +128,7 @@ def scheduled(tmp_path, monkeypatch):
     monkeypatch.setattr(schedules, "SCHEDULE_DIRECTORIES", (f"{tmp_path}/{{}}",))
     monkeypatch.setenv("ANSIBLE_HOME", str(tmp_path / "home"))
     monkeypatch.delenv("SELFHEAL_CLUSTER_MEMORY", raising=False)
-    runs = RunsWithMemory(str(tmp_path / "nightly"), Cluster(FIVE))
+    runs = RunsWithMemory(str(tmp_path / "nightly"), Cluster(FIVE), policy={"prune_live": True})
     with monkeypatch.context() as patched:
         patched.setenv(jobs.SCHEDULE_VARIABLE, "nightly")
         runs.converge(FIVE)

@@ -22,7 +22,7 @@ FIVE, FOUR = names(1, 2, 3, 4, 5), names(1, 2, 3, 4)
 @pytest.fixture
 def runs(tmp_path):
     """A topology that runs every 25 s, and has missed a member four times. The sixth time removes the member."""
-    runs = Runs(tmp_path, Cluster(FIVE), policy={"absent_for": 115})
+    runs = Runs(tmp_path, Cluster(FIVE), policy={"absent_for": 115, "prune_live": True})
     runs.clock.now = runs.clock.now._replace(wall=time.time() - 165)
     run(runs, FIVE, *[FOUR] * 4)
     return runs
