@@ -34,13 +34,13 @@ from .._topology.arguments import UnsafeMessageError, build_validated_request
 from .._topology.caller import Caller
 from .._topology.definition import TopologyDefinition
 from .._topology.find import resolve
-from .._topology.place import Place, Target, choose_place, find_home, is_plain
+from .._topology.place import Target, find_place, is_plain
 from .._topology.run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
-from .jobs import prepare_job, run_in_process
+from .jobs import run_in_process
+from .prepare import prepare
 
 type _Hosts = list[tuple[TopologyDefinition, RoleOptions]]
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
-_IN_PROCESS = Place(is_in_process=True, is_local=True)
 RUN, HOOKS = "run", "hooks"
 """What the role has left to do for a topology."""
 
@@ -118,9 +118,8 @@ class PlayRunner:
         return requests
 
     def _build_request(self, host: TopologyDefinition, added: Mapping[str, Any], check_mode: bool) -> CommandRequest:
-        if problem := host.find_problem():
-            raise TopologyError(problem)
-        job = prepare_job(host.caller, host, self._command.spec, added, _IN_PROCESS)
+        target = Target(host.name, is_local=True, becomes=False, is_plain=True)  # see _can_share_process
+        job = prepare(host.caller, host, self._command.spec, added, target)
         return build_validated_request(job.arguments, self._command.spec, check_mode)
 
     def _send_test_events(self) -> None:
@@ -195,9 +194,9 @@ class PlayRunner:
 
     def _can_share_process(self, host: TopologyDefinition) -> bool:
         has_keyword = bool(context.CLIARGS.get("become")) and not C.config.get_config_value("DEFAULT_BECOME")
-        is_local = host.is_local
-        target = Target(host.name, is_local, True, is_local and is_plain(self._task, host.variables, host.templar))
-        return choose_place(target, find_home(host, target, has_keyword)).is_in_process
+        plain = host.is_local and is_plain(self._task, host.variables, host.templar)
+        target = Target(host.name, host.is_local, becomes=True, is_plain=plain, has_become_keyword=has_keyword)
+        return find_place(host, target).is_in_process
 
     def _list_callers(self) -> Iterator[Caller]:
         """Yield the task as each host of the play would run it."""

@@ -42,7 +42,7 @@ class Job(NamedTuple):
     environment: Mapping[str, str] | None = None
 
 
-def prepare_job(
+def build_job(
     caller: Caller,
     topology: TopologyDefinition | None,
     spec: Mapping[str, Any],
@@ -50,7 +50,7 @@ def prepare_job(
     place: Place,
     built: Mapping[str, Any] | None = None,
 ) -> Job:
-    """Return the job for a module with this spec.
+    """Return the job for a module with this spec, without the checks of ``prepare``.
 
     :param built: the arguments, if the caller has built them itself.
     :raises TopologyError: a template failed, or the play's environment would select another cluster.

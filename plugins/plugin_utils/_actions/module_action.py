@@ -24,8 +24,7 @@ from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER
 from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._drivers import registry as drivers
-from ...module_utils._io.awx_job import export_awx_launch, require_lasting_state
-from ...module_utils._model.errors import add_topology_prefix
+from ...module_utils._io.awx_job import export_awx_launch
 from ...module_utils._model.given_names import HOSTS_VARIABLE
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
@@ -36,18 +35,16 @@ from .._inventory.vars_from import list_kept_topologies
 from .._runner.event_tail import follow_event_files
 from .._runner.interruption import is_interrupted, stop_module_on_interrupt
 from .._runner.runner import print_debug_log
-from .._topology.agreement import describe_disagreement
 from .._topology.arguments import build_validated_request
 from .._topology.batch import run_once_for_batch
 from .._topology.caller import ROLE, Caller, Kind
 from .._topology.definition import TopologyDefinition
 from .._topology.environment import using_environment
 from .._topology.find import resolve
-from .._topology.layers import SETTINGS
 from .._topology.module_defaults import with_module_defaults
-from .._topology.place import Place, Target, choose_place, find_home, is_plain
-from .jobs import Job, prepare_job, run_in_process
-from .same_state import describe_other_state, with_state_of_namesake
+from .._topology.place import Target, is_plain
+from .jobs import Job, run_in_process
+from .prepare import InvalidCallError, prepare
 lazy from .._hooks.located_events import HOOKS  # most tasks change nothing
 lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 lazy from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
@@ -98,25 +95,9 @@ class ModuleAction(ActionBase):
         return run_once_for_batch(self._task, caller.variables, self._templar, work, partial(self._run_job, job))
 
     def _prepare(self, caller: Caller, topology: TopologyDefinition | None, given: Mapping[str, Any]) -> Job:
-        """Check the task against its topology, and return its job.
-
-        :raises TopologyError: the topology is invalid, or the task cannot run as the topology's runs do.
-        """
-        spec, target = self.command.spec, self._find_target(caller)
-        place = self._choose_place(topology, target)
-        if topology and (problem := self._find_problem(topology, given, place)):
-            if self._reporter:  # not so for the error of a template, which may quote a secret
-                self._reporter.record_invalid_option(problem)
-            raise TopologyError(problem)
-        job = prepare_job(caller, topology, spec, self._complete_options(caller, topology, given), place)
-        if topology and topology.is_in_other_play:
-            settings = SETTINGS if caller.kind is Kind.ROLE else [f"topology_{option}" for option in spec]
-            if problem := describe_disagreement(topology, settings):
-                raise TopologyError(problem)
-        is_named = topology and topology.host
-        if is_named and not (caller.is_in_our_playbook or caller.kind is Kind.ROLLING):
-            require_lasting_state()
-        return job if is_named or self.is_read_only else with_state_of_namesake(job, target)
+        given, target = self._complete_options(caller, topology, given), self._find_target(caller)
+        needs = {"needs_driver": self.needs_driver, "is_read_only": self.is_read_only}
+        return prepare(caller, topology, self.command.spec, given, target, **needs)
 
     def _find_target(self, caller: Caller) -> Target:
         task, connection = self._task, self._connection
@@ -132,20 +113,8 @@ class ModuleAction(ActionBase):
             is_delegated=bool(task.delegate_to),
             is_async=bool(task.async_val),
             has_extra_connection="ansible_connection" in caller.variable_manager.extra_vars,
+            has_become_keyword=bool(task.become),
         )
-
-    def _choose_place(self, topology: TopologyDefinition | None, target: Target) -> Place:
-        home = find_home(topology, target, bool(self._task.become)) if topology and topology.host else None
-        return choose_place(target, home)
-
-    def _find_problem(self, topology: TopologyDefinition, given: Mapping[str, Any], place: Place) -> str | None:
-        if not topology.host:  # outside the role, a machine's other variables may resemble ours
-            return topology.find_problem() if self.kind is Kind.ROLE else None
-        problem = describe_other_state(topology, given) if "memory" in self.command.spec else None
-        if not problem and self.needs_driver and "topology_list_nodes_tasks" in topology.variables:
-            problem = f"this module needs a driver, and does not work with list_nodes_tasks. Use the role {ROLE}"
-        problem = problem or place.refusal
-        return add_topology_prefix(topology.name, problem) if problem else topology.find_problem()
 
     def _complete_options(
         self, caller: Caller, topology: TopologyDefinition | None, given: Mapping[str, Any]
@@ -166,8 +135,10 @@ class ModuleAction(ActionBase):
             self._reporter = TaskReporter(files, str(name), seconds) if seconds else None
         try:
             yield
-        except Exception:
+        except Exception as error:
             if self._reporter:
+                if isinstance(error, InvalidCallError):  # the error of a template may quote a secret
+                    self._reporter.record_invalid_option(str(error))
                 self._reporter.record_failed_task()
             raise
 

@@ -10,7 +10,8 @@ from .._hooks.hook import find_queue_arguments, has_time_for_event
 from .._hooks.located_events import begin_event_hook, end_hooks
 from .._topology.caller import Caller, Kind
 from .._topology.find import resolve
-from .jobs import prepare_job
+from .._topology.place import find_place
+from .jobs import build_job
 from .module_action import ModuleAction, Result
 
 
@@ -24,14 +25,14 @@ class QueueAction(ModuleAction):
     def _run_task(self, caller: Caller) -> Result:
         topology, spec = resolve(caller, self._task.args.get("topology")), self.command.spec
         end_hooks(topology.variables)
-        place = self._choose_place(topology, self._find_target(caller))
+        place = find_place(topology, self._find_target(caller))
         if place.refusal or not (found := find_queue_arguments(topology, self._task.args)):
             return {"changed": False}
         arguments = {option: value for option, value in self._task.args.items() if option in spec}
         arguments |= {**found, "holder": name_holder(os.getppid(), caller.host if topology.is_in_other_play else "")}
         if arguments["step"] == "next" and not has_time_for_event():
             arguments["step"] = "finish"
-        result = self._run_job(prepare_job(caller, topology, spec, {}, place, arguments))
+        result = self._run_job(build_job(caller, topology, spec, {}, place, arguments))
         if "event" in result:
             result["event"] = begin_event_hook(result["event"], topology.variables, topology.templar)
         return result

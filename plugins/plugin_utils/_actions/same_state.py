@@ -16,7 +16,7 @@ from .._topology.caller import Kind
 from .._topology.definition import TopologyDefinition
 from .._topology.environment import environment_for_controller, keeping_state_directory
 from .._topology.find import find_in_inventory
-from .._topology.place import Target, choose_place, find_home
+from .._topology.place import Target, find_place
 from .jobs import Job
 lazy from ...module_utils._state.storage.location import turns_state_off  # a discovery needs no state
 
@@ -49,7 +49,7 @@ def with_state_of_namesake(job: Job, target: Target) -> Job:
     name = str(job.arguments.get("topology"))
     if not (namesake := find_in_inventory(job.caller, name)):
         return job
-    place = choose_place(target, find_home(namesake, target, bool(job.caller.task.become)))
+    place = find_place(namesake, target)
     is_there = (place.is_on_target or target.is_local) and place.becomes == target.becomes and not place.refusal
     if not (is_there and _is_same_memory(namesake, job.arguments.get("memory"))):
         cause = "with another memory" if is_there else "with become" if target.is_local else f"on {target.host}"

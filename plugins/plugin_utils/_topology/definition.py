@@ -5,7 +5,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from functools import reduce
+from functools import cached_property, reduce
 from typing import Any
 
 from ansible import constants as C
@@ -85,7 +85,7 @@ class TopologyDefinition:
         is_of_file = self.host and "topology_file" in self.host.vars
         return self.name if is_of_file else str(self.resolve("topology_name") or self.name)
 
-    @property
+    @cached_property
     def is_local(self) -> bool:
         return connection_of(self.variables, self.templar) == "local"
 

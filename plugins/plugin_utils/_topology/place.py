@@ -35,6 +35,7 @@ class Target(NamedTuple):
     is_delegated: bool = False
     is_async: bool = False
     has_extra_connection: bool = False
+    has_become_keyword: bool = False
 
 
 class Home(NamedTuple):
@@ -60,6 +61,11 @@ class Place(NamedTuple):
     refusal: str = ""
 
 
+def find_place(topology: TopologyDefinition | None, target: Target) -> Place:
+    """Return the place of a task's work. Only a topology of the inventory has a home."""
+    return choose_place(target, _find_home(topology, target) if topology and topology.host else None)
+
+
 def choose_place(target: Target, home: Home | None) -> Place:
     """Return the place in which a task has the topology's own state, and sends its secrets to no other host."""
     if not home or (target.host == home.name and home.has_host and (target.is_local or not home.is_local)):
@@ -83,13 +89,11 @@ def choose_place(target: Target, home: Home | None) -> Place:
     return Place(True, True, False, False, target.is_local or target.host == home.name, refusal)
 
 
-def find_home(topology: TopologyDefinition, target: Target, has_keyword: bool) -> Home:
-    """Return the place of a topology's own runs. ``has_keyword``: whether the task has the keyword ``become``."""
+def _find_home(topology: TopologyDefinition, target: Target) -> Home:
     is_own_play = not topology.is_in_other_play
     if topology.is_local or (is_own_play and target.is_local):
-        return Home(
-            topology.name, topology.has_host, True, _becomes_on_controller(topology, has_keyword and is_own_play)
-        )
+        becomes = _becomes_on_controller(topology, target.has_become_keyword and is_own_play)
+        return Home(topology.name, topology.has_host, True, becomes)
     value = topology.resolve(_BECOME)
     becomes = is_own_play or boolean(C.config.get_config_value("DEFAULT_BECOME") if value is None else value, False)
     return Home(topology.name, topology.has_host, False, becomes)
