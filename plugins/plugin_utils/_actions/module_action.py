@@ -128,7 +128,8 @@ class ModuleAction(ActionBase):
     ) -> Generator[None]:
         """Create the reporter if this task is a loop in a pod that has probes, and report an error of the block."""
         is_watched = "duration" in self.command.spec and not (self._task.check_mode or self._task.async_val)
-        if is_watched and (files := HealthFiles.from_environment()):
+        may_loop = "duration" in given or (topology and "topology_duration" in topology.variables)
+        if is_watched and may_loop and (files := HealthFiles.from_environment()):
             duration = given.get("duration") or (topology and topology.resolve("topology_duration"))
             name = topology.state_name if topology else given.get("topology") or caller.host
             seconds = total_loop_duration_seconds(duration) if duration else 0.0

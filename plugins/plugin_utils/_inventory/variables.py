@@ -165,6 +165,8 @@ def describe_role_typo(name: str) -> str | None:
 def _topology_variable_error(name: str) -> str | None:
     """Return the error for a name that looks like a misspelt topology variable, or None."""
     words = _CAMEL_CASE.sub("_", name).replace("-", "_").lower()
+    if len(set(_PREFIX).difference(words[: len(_PREFIX) + 1])) > 2:  # most names, for which difflib is too slow
+        return None
     # The prefix and its separator may have one typing error, which can move the start of the rest.
     ends = [len(_PREFIX)] if words.startswith(_PREFIX) else [len(_PREFIX) + shift for shift in (0, -1, 1)]
     rests = (words[end:].lstrip("._") for end in ends if correct_typo(words[:end], [_PREFIX]))
