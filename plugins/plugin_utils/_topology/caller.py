@@ -55,8 +55,11 @@ class Caller:
 
     @property
     def is_on_topology_host(self) -> bool:
-        host = self.inventory.hosts.get(self.host)
-        return bool(host) and any(group.name == TOPOLOGIES for group in host.get_groups())
+        return is_topology_host(self.inventory.hosts.get(self.host))
+
+    @property
+    def sources(self) -> tuple[str, ...]:
+        return tuple(self.variables.get("ansible_inventory_sources") or ())
 
     @property
     def inventory(self) -> Any:
@@ -80,7 +83,11 @@ class Caller:
     def _managers(self) -> tuple[Any, Any]:
         if "hostvars" in self.variables:
             return managers_of(self.variables["hostvars"])
-        return _read_inventory(self.loader, tuple(self.variables.get("ansible_inventory_sources") or ()))
+        return _read_inventory(self.loader, self.sources)
+
+
+def is_topology_host(host: Any) -> bool:
+    return bool(host) and any(group.name == TOPOLOGIES for group in host.get_groups())
 
 
 def is_same(one: Any, other: Any) -> bool:

@@ -24,12 +24,13 @@ from .._inventory.cluster_file import (
 )
 from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION
-from .caller import Caller, Kind, is_reference
+from .caller import Caller, Kind, is_reference, is_topology_host
 from .definition import TopologyDefinition
 from .layers import (
     SETTINGS,
     Layer,
     Origin,
+    combine_layers,
     find_machines_with_settings,
     list_facts,
     list_inventory_layers,
@@ -85,7 +86,7 @@ def _find_name_in_call(caller: Caller, is_in_hook: bool) -> tuple[str, bool] | N
     """
     if "topology" not in caller.variables or caller.is_in_our_playbook:
         return None
-    call = {key for layer in list_layers_of_caller(caller, ()) if layer.origin is Origin.CALL for key in layer.values}
+    call = combine_layers(one for one in list_layers_of_caller(caller, ()) if one.origin is Origin.CALL)
     name = caller.evaluate("topology") if "topology" in call else None
     if not (name and isinstance(name, str)):
         return None
@@ -128,8 +129,7 @@ def find_in_inventory(caller: Caller, name: str) -> TopologyDefinition | None:
 
 def _find_host(caller: Caller, name: str, listed: Host | None) -> Host | None:
     """Return the topology's host. If the topology is only data, it is a host in no inventory."""
-    groups = caller.inventory.groups
-    is_topology = listed and any(group.name == TOPOLOGIES for group in listed.get_groups())
+    groups, is_topology = caller.inventory.groups, is_topology_host(listed)
     group = groups.get(definition_group_name(name))
     stored = (group and group.vars.get(DEFINITION)) or {}
     if stored.get("name") != name:
@@ -141,21 +141,22 @@ def _find_host(caller: Caller, name: str, listed: Host | None) -> Host | None:
     topologies = groups.get(TOPOLOGIES) or Group(TOPOLOGIES)
     for one in (groups["all"], topologies, *(listed.groups if listed else ())):
         host.add_group(one)
-    sources = caller.variables.get("ansible_inventory_sources") or ()
     for entity in (host,) if TOPOLOGIES in groups else (topologies, host):  # for vars plugins that run at the start
-        entity.vars |= get_vars_from_inventory_sources(caller.loader, sources, [entity], "inventory")
+        entity.vars |= get_vars_from_inventory_sources(caller.loader, caller.sources, [entity], "inventory")
     return host
 
 
 def _list_layers_of_machines(caller: Caller, name: str, of_topology: Sequence[Layer]) -> Iterator[Layer]:
     """Yield the inventory's variables that the topology lacks, for each host that may have a setting."""
     shared, group = {one.place for one in of_topology}, caller.inventory.groups.get(name)
-    hosts = [*(group.get_hosts()[:1] if group else ()), *(find_machines_with_settings(caller) if caller.task else ())]
+    hosts = group.get_hosts()[:1] if group else []
+    if caller.task:
+        hosts += find_machines_with_settings(caller.inventory, *caller.sources, caller.loader.get_basedir())
     if caller.host != name and not SETTINGS.isdisjoint(caller.variables):
         hosts.append(caller.inventory.get_host(caller.host))
     for host in filter(None, dict.fromkeys(hosts)):
         layers = [one for one in list_inventory_layers(caller, host, Origin.HOST) if one.place not in shared]
-        owner = {key: value for one in layers for key, value in one.values.items()}
+        owner = combine_layers(layers)
         yield from layers if host.name == caller.host else (one._replace(owner=owner) for one in layers)
 
 
@@ -171,7 +172,7 @@ def _without_other_topologies(caller: Caller, layers: Sequence[Layer], name: str
             if layer.origin is Origin.HOST and name != caller.host and caller.is_on_topology_host:
                 return True
             same = [one for one in layers if one.origin is layer.origin and not one.owner]
-            layer = layer._replace(owner={key: value for one in same for key, value in one.values.items()})
+            layer = layer._replace(owner=combine_layers(same))
         return "topology_strategy" in (layer.owner or layer.values) or _names_other(caller, layer, name)
 
     return [one for one in layers if not is_about_other(one)]

@@ -4,7 +4,7 @@
 """Reads each place that sets a ``topology_`` variable on its own, because Ansible keeps only the last place's value."""
 
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum, auto
 from functools import lru_cache
@@ -22,10 +22,10 @@ from ansible.vars.manager import preprocess_vars
 from ansible.vars.plugins import get_vars_from_path
 
 from ...module_utils._private_api import task_and_parents, variables_set_by_tasks
-from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES, TOPOLOGIES
+from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES
 from .._inventory.other_inventories import has_any_text, list_directories, read_variable_files
 from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY
-from .caller import Caller, is_reference, is_same
+from .caller import Caller, is_reference, is_same, is_topology_host
 
 SETTINGS = TOPOLOGY - {"topology_name", OWN_VARIABLES_OPTION}
 """The variables that configure a topology. The other two may be set anywhere."""
@@ -60,10 +60,14 @@ class Layer(NamedTuple):
 OF_ALL = "for the group all"
 
 
+def combine_layers(layers: Iterable[Layer]) -> dict[str, Any]:
+    return {name: value for layer in layers for name, value in layer.values.items()}
+
+
 def list_inventory_layers(caller: Caller, host: Host, origin: Origin = Origin.INVENTORY) -> list[Layer]:
     """Return the inventory's variables for a host, from the lowest precedence to the highest."""
     groups = [caller.inventory.groups["all"], *sort_groups([one for one in host.get_groups() if one.name != "all"])]
-    directories = _list_directories(caller)
+    directories = list_directories([*caller.sources, caller.loader.get_basedir()])
     hidden = host.vars.get(HIDDEN_LAYERS, {})
 
     def read_files(entity: Any) -> Iterator[Mapping[str, Any]]:
@@ -82,47 +86,31 @@ def list_inventory_layers(caller: Caller, host: Host, origin: Origin = Origin.IN
     ]
 
 
-def find_machines_with_settings(caller: Caller) -> list[Host]:
-    """Return a host for each of the user's groups and hosts whose variables may have a setting of a topology."""
-    return _find_machines_with_settings(caller.inventory, _list_directories(caller))
-
-
 @lru_cache(maxsize=1)
-def _find_machines_with_settings(inventory: Any, directories: tuple[str, ...]) -> list[Host]:
-    """Search the text of the variable files, because parsing and decrypting all of them would be slow."""
-    topologies = set(inventory.groups[TOPOLOGIES].get_hosts()) if TOPOLOGIES in inventory.groups else set()
-    found = []
+def find_machines_with_settings(inventory: Any, *sources: str) -> list[Host]:
+    """Return a host for each of the user's groups and hosts whose variables may have a setting of a topology.
+
+    This searches the text of the variable files, because parsing and decrypting all of them would be slow.
+    """
+    found, directories = [], set(list_directories(sources))
     for kind, entities in (("group_vars", inventory.groups), ("host_vars", inventory.hosts)):
         names = {name for name, one in entities.items() if not SETTINGS.isdisjoint(one.vars)}
-        for entry in (entry for directory in set(directories) for entry in Path(directory, kind).glob("*")):
+        for entry in (entry for directory in directories for entry in Path(directory, kind).glob("*")):
             if any(has_any_text(str(file), ["topology_"]) for file in (entry, *entry.rglob("*"))):
                 names.update({entry.name, entry.stem} & entities.keys())
         for entity in map(entities.get, sorted(names - {"all"})):
             hosts = [entity] if isinstance(entity, Host) else entity.get_hosts()
-            found += [host for host in hosts if host not in topologies][:1]
+            found += [host for host in hosts if not is_topology_host(host)][:1]
     return found
-
-
-def _list_directories(caller: Caller) -> tuple[str, ...]:
-    sources = caller.variables.get("ansible_inventory_sources") or ()
-    return tuple(list_directories([*sources, caller.loader.get_basedir()]))
 
 
 def list_layers_of_caller(caller: Caller, of_inventory: Sequence[Layer]) -> list[Layer]:
     """Return the layers of a caller's variables in Ansible's order of precedence, with these for the inventory."""
-    task, of_host = caller.task, f"for the host {caller.host}"
-    if TOPOLOGY.isdisjoint(caller.variables) and not task:
+    if TOPOLOGY.isdisjoint(caller.variables) and not caller.task:
         return list(of_inventory)
-    defaults, of_play, of_task, of_roles = _list_layers_of_task(caller) if task else ([], [], [], [])
-    layers = [
-        *defaults,
-        *of_inventory,
-        *of_play,
-        *of_task,
-        *list_facts(caller, caller.host),
-        *of_roles,
-        *(Layer(Origin.EXTRA, "with -e", one) for one in _list_extra_variables(caller.variable_manager, caller.loader)),
-    ]
+    facts = list_facts(caller, caller.host)
+    layers = [*(_list_layers_of_task(caller, of_inventory, facts) if caller.task else (*of_inventory, *facts))]
+    layers += _list_extra_layers(caller.variable_manager, caller.loader)
     combines = C.config.get_config_value("DEFAULT_HASH_BEHAVIOUR") == "merge"
     rest = {  # such as the variable of a loop
         name: value
@@ -133,7 +121,7 @@ def list_layers_of_caller(caller: Caller, of_inventory: Sequence[Layer]) -> list
         one._replace(values={name: value for name, value in one.values.items() if not is_reference(name, value)})
         if one.origin in (Origin.CALL, Origin.HOST)
         else one
-        for one in (*layers, Layer(Origin.HOST, of_host, rest))
+        for one in (*layers, Layer(Origin.HOST, f"for the host {caller.host}", rest))
     ]
 
 
@@ -142,22 +130,24 @@ def list_facts(caller: Caller, host: str) -> list[Layer]:
     return [Layer(Origin.HOST, place, one) for one in variables_set_by_tasks(caller.variable_manager, host)]
 
 
-def _list_layers_of_task(caller: Caller) -> tuple[list[Layer], list[Layer], list[Layer], list[Layer]]:
-    """Return the layers of role defaults, of the play, of the task's ``vars``, and of parameters."""
+def _list_layers_of_task(caller: Caller, of_inventory: Sequence[Layer], facts: Sequence[Layer]) -> Iterator[Layer]:
+    """Yield the layers from the defaults of roles up to the parameters of includes."""
     task, play = caller.task, caller.task.get_play()
     around, chain = list(task_and_parents(task))[::-1], task.get_dep_chain() or []
-    defaults, of_play = [], [Layer(Origin.PLAY, "in the vars of the play or of import_playbook", play.get_vars())]
-    of_play += (Layer(Origin.PLAY, "in the play's vars_files", one) for one in _read_vars_files(caller, play))
-    for role in (*(one for one in play.get_roles() if one.public), *chain):
-        owner = {**role.get_default_vars(), **role.get_vars()}
-        place = f"in the role {role.get_name()}"
-        defaults.append(Layer(Origin.ROLE, place, role.get_default_vars(), owner))
-        of_play.append(Layer(Origin.ROLE, place, role.get_vars(only_exports=True), owner))
-    of_task = [Layer(Origin.CALL, "", role.vars, role.get_vars()) for role in chain]
-    of_task += (Layer(Origin.CALL, "", one.vars) for one in around)
-    parameters = [Layer(Origin.CALL, "", role.get_role_params(), role.get_vars()) for role in chain]
-    parameters += (Layer(Origin.CALL, "", one.vars) for one in around if not getattr(one, "statically_loaded", True))
-    return defaults, of_play, of_task, parameters
+    roles = [
+        (role, f"in the role {role.get_name()}", {**role.get_default_vars(), **role.get_vars()})
+        for role in (*(one for one in play.get_roles() if one.public), *chain)
+    ]
+    yield from (Layer(Origin.ROLE, place, role.get_default_vars(), owner) for role, place, owner in roles)
+    yield from of_inventory
+    yield Layer(Origin.PLAY, "in the vars of the play or of import_playbook", play.get_vars())
+    yield from (Layer(Origin.PLAY, "in the play's vars_files", one) for one in _read_vars_files(caller, play))
+    yield from (Layer(Origin.ROLE, place, role.get_vars(only_exports=True), owner) for role, place, owner in roles)
+    yield from (Layer(Origin.CALL, "", role.vars, role.get_vars()) for role in chain)
+    yield from (Layer(Origin.CALL, "", one.vars) for one in around)
+    yield from facts
+    yield from (Layer(Origin.CALL, "", role.get_role_params(), role.get_vars()) for role in chain)
+    yield from (Layer(Origin.CALL, "", one.vars) for one in around if not getattr(one, "statically_loaded", True))
 
 
 def _read_vars_files(caller: Caller, play: Any) -> Iterator[Mapping[str, Any]]:
@@ -173,7 +163,7 @@ def _read_vars_files(caller: Caller, play: Any) -> Iterator[Mapping[str, Any]]:
 
 
 @lru_cache(maxsize=1)
-def _list_extra_variables(manager: Any, loader: Any) -> list[Mapping[str, Any]]:
+def _list_extra_layers(manager: Any, loader: Any) -> list[Layer]:
     """Return the variables of each ``--extra-vars``, if one may have replaced another's dictionary."""
     given, layers = context.CLIARGS.get("extra_vars") or (), []
     if len(given) > 1 and not manager.extra_vars.keys().isdisjoint(MERGED_VARIABLES):
@@ -182,7 +172,7 @@ def _list_extra_variables(manager: Any, loader: Any) -> list[Mapping[str, Any]]:
                 layers.append(loader.load(text) if text.startswith("{") else parse_kv(text))
             elif os.path.isfile(path := os.path.expanduser(text[1:])):  # a pipe cannot be read again
                 layers.append(loader.load_from_file(os.path.abspath(path), trusted_as_template=True))
-    return [*layers, manager.extra_vars]
+    return [Layer(Origin.EXTRA, "with -e", one) for one in (*layers, manager.extra_vars)]
 
 
 def merge_by_key(values: Sequence[Any], is_policy: bool, evaluate: Callable[[Any], Any]) -> Any:
