@@ -16,7 +16,7 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._io.awx_job import export_awx_launch
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
-from ..plugin_utils._report.topology_result import TopologyResult, parse_result
+from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.words import topology_status
 from ..plugin_utils._report.writing import FILES_SPEC, write_files
 
@@ -29,9 +29,6 @@ _SPEC = {
 
 class ActionModule(ActionBase):
     _requires_connection = False
-    _supports_check_mode = True
-    _supports_async = False
-    TRANSFERS_FILES = False
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
@@ -39,10 +36,11 @@ class ActionModule(ActionBase):
         variables = task_vars or {}
         warn_of_typos(variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
         options = self.validate_argument_spec(_SPEC, required_one_of=[["page", "metrics"]])[1]
-        topology_results = _parse_results(*_find_outcomes(options, variables))
+        results, failures = _find_outcomes(options, variables)
+        parsed = [parse_result(str(name), one, str(failures.get(name) or "")) for name, one in results.items()]
         return {
-            "statuses": {one.topology: topology_status(one).label for one in topology_results},
-            **write_files(topology_results, options, variables, self._task.check_mode),
+            "statuses": {one.topology: topology_status(one).label for one in parsed},
+            **write_files(parsed, options, variables, self._task.check_mode),
         }
 
 
@@ -65,7 +63,3 @@ def _find_outcomes(options: Mapping[str, Any], variables: Mapping[str, Any]) -> 
     return [
         found if options[key] is None else options[key] for key, found in (("results", results), ("failures", failures))
     ]
-
-
-def _parse_results(results: Mapping[str, Any], failures: Mapping[str, Any]) -> list[TopologyResult]:
-    return [parse_result(str(name), result, str(failures.get(name) or "")) for name, result in results.items()]

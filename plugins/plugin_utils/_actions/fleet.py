@@ -201,9 +201,7 @@ class PlayRunner:
     def _list_callers(self) -> Iterator[Caller]:
         """Yield the task as each host of the play would run it."""
         caller, play = self._caller, self._task.get_play()
-        shared = {
-            name: one for name, one in caller.variables.items() if name.startswith(("ansible_play_", "__playbook"))
-        }
+        shared = {key: one for key, one in caller.variables.items() if key.startswith(("ansible_play_", "__playbook"))}
         # Only the ``vars`` of an import_playbook are worth the cost of the play's variables.
         has_vars = any(not name.startswith("__playbook") for name in play.get_vars())
         for name in caller.variables["ansible_play_hosts"]:

@@ -20,13 +20,12 @@ from ...module_utils._config.argument_spec import CONFIG_SPEC
 from ...module_utils._config.secret_options import may_hold_secret
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.options import CALLS
-from ...module_utils._private_api import variables_set_by_tasks
 from .._inventory.cluster_file import MERGED_VARIABLES, TOPOLOGY_KEYS, VARS_FROM
 from .._inventory.variables import TOPOLOGY, exclude_user_variables
 from .._inventory.vars_from import TopologyTemplates, is_deferred, read_topology
 from .caller import is_reference, is_same
 from .definition import TopologyDefinition
-from .layers import OF_ALL, Origin
+from .layers import OF_ALL, Origin, combine_layers, list_facts
 
 _MAGIC = (
     *("environment", "group_names", "groups", "hostvars", "play_hosts", "playbook_dir", "vars"),
@@ -115,9 +114,9 @@ def _is_overridden(topology: TopologyDefinition, name: str, of_group: Mapping[st
     of_inventory = [one for one in topology.layers if one.origin is Origin.INVENTORY and name in one.values]
     if name in of_group:
         return any(one.place == OF_ALL and is_same(one.values[name], caller.variables[name]) for one in of_inventory)
-    of_tasks = variables_set_by_tasks(caller.variable_manager, caller.host)
+    of_tasks = combine_layers(list_facts(caller, caller.host))
     of_play = [caller.variables.get("ansible_loop_var")] if caller.task else caller.variables_of_play
-    return any(one.place != OF_ALL for one in of_inventory) and not any(name in one for one in (*of_tasks, of_play))
+    return any(one.place != OF_ALL for one in of_inventory) and name not in of_tasks and name not in of_play
 
 
 def _find_names(value: Any) -> Iterator[str]:

@@ -6,7 +6,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property, reduce
-from typing import Any
+from typing import Any, Self
 
 from ansible import constants as C
 from ansible.inventory.host import Host
@@ -41,30 +41,20 @@ class TopologyDefinition:
     misplaced: Sequence[Layer] = ()
 
     @classmethod
-    def of(
-        cls,
-        caller: Caller,
-        name: str,
-        variables: Mapping[str, Any],
-        layers: Sequence[Layer],
-        host: Host | None = None,
-        misplaced: Sequence[Layer] = (),
-    ) -> TopologyDefinition:
+    def of(cls, caller: Caller, name: str, variables: Mapping[str, Any], layers: Sequence[Layer]) -> Self:
         """Build a topology that takes its settings only from ``layers``. Settings among ``variables`` are dropped."""
         values = {key: one for key, one in variables.items() if key not in SETTINGS}
         settings = ({key: layer.values[key] for key in SETTINGS.intersection(layer.values)} for layer in layers)
         values |= reduce(combine_vars, filter(None, settings), {})  # as ``hash_behaviour`` says
         templar = caller.templar.copy_with_new_env(available_variables=values)
-        return cls(caller, name, values, templar, layers, host, misplaced)
+        return cls(caller, name, values, templar, layers)
 
     def resolve(self, variable: str, lowest: Any = None, highest: Any = None) -> Any:
         """Return a variable's value. ``policy`` and ``driver_config`` are merged by key, with two further values."""
         layers = [one.values for one in self.layers] if variable in MERGED_VARIABLES else []
         found = (lowest, *(one.get(variable) for one in (*layers, self.variables)), highest)
-        values = {id(one): one for one in reversed(found) if one is not None}
-        written = [with_secrets_read(variable, one, self.variables, self.caller.loader) for one in values.values()][
-            ::-1
-        ]
+        values = reversed({id(one): one for one in reversed(found) if one is not None}.values())
+        written = [with_secrets_read(variable, one, self.variables, self.caller.loader) for one in values]
         if len(written) > 1:
             return merge_by_key(written, variable == "topology_policy", self.templar.template)
         return self.templar.template(written[0] if written else None)

@@ -5,6 +5,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
@@ -38,8 +39,8 @@ from .layers import (
 )
 from .run_variables import CHANGING_ONE_RUN
 
+_ALWAYS_OF_PLAY = ("ansible_play_", OWN_VARIABLES_OPTION)
 _NEVER_OF_PLAY = ("topology_name", "ansible_become", "ansible_connection", "ansible_python_interpreter")
-_CALLS = (Origin.CALL, Origin.EXTRA)
 
 
 def resolve(caller: Caller, name: Any = None) -> TopologyDefinition:
@@ -124,7 +125,7 @@ def find_in_inventory(caller: Caller, name: str) -> TopologyDefinition | None:
     is_of_file = "topology_file" in host.vars
     refused = (Origin.ROLE, Origin.PLAY, Origin.HOST) if is_of_file else () if is_own else (Origin.HOST,)
     used, misplaced = ([one for one in layers if (one.origin in refused) == wanted] for wanted in (False, True))
-    return TopologyDefinition.of(caller, name, variables, used, host, misplaced)
+    return replace(TopologyDefinition.of(caller, name, variables, used), host=host, misplaced=misplaced)
 
 
 def _find_host(caller: Caller, name: str, listed: Host | None) -> Host | None:
@@ -205,9 +206,7 @@ def _collect_variables(caller: Caller, host: Host) -> dict[str, Any]:
         **own,
         **{key: one for key, one in in_play.items() if not (key.startswith(_NEVER_OF_PLAY) or is_reference(key, one))},
         **_evaluate(caller, caller.variables, (key for key in of_run if key not in facts)),
-        **{
-            key: one for key, one in caller.variables.items() if key.startswith(("ansible_play_", OWN_VARIABLES_OPTION))
-        },
+        **{key: one for key, one in caller.variables.items() if key.startswith(_ALWAYS_OF_PLAY)},
     }
 
 
@@ -215,7 +214,7 @@ def _evaluate_call(caller: Caller, layers: Sequence[Layer]) -> list[Layer]:
     """Evaluate the call's settings with the caller's variables. A value that a later layer replaces is dropped."""
     evaluated, seen = [], set[str]()
     for layer in reversed(layers):
-        is_call = layer.origin in _CALLS
+        is_call = layer.origin in (Origin.CALL, Origin.EXTRA)
         names = SETTINGS.intersection(layer.values) - seen if is_call else ()
         evaluated.append(layer._replace(values=_evaluate(caller, layer.values, names)) if is_call else layer)
         seen.update(name for name in names if name not in MERGED_VARIABLES)
