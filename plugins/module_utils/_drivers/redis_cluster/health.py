@@ -14,7 +14,7 @@ from .divided_slots import describe_divided_slots
 from .layout import Layout
 from .misdirected import find_misdirection, find_waiting_replicas, why_reconnect_would_lose_keys
 from .replica_swaps import advise_swaps, find_only_place, find_swaps, locate_members
-from .replies import BEHIND, COPYING, DOWN, NOT_PERMITTED, UP, WRONG_PRIMARY
+from .replies import BEHIND, COPYING, DOWN, UP, WRONG_PRIMARY
 from .server import Server, describe_missing_users, why_data_cannot_be_loaded
 from .shards import describe_slots
 
@@ -162,7 +162,7 @@ def _describe_shard_faults(layout: Layout, name: str, replicas: int) -> Iterator
         yield f"primary {name} has {count} replicas, and driver_config.replicas is {replicas}{advice}"
     if server.write_problem:
         yield f"primary {name} refuses writes: {server.write_problem}"
-    if server.report.why_keys_are_unchecked.startswith(NOT_PERMITTED):
+    if server.report.is_key_check_denied:
         yield f"primary {name} could not be checked for keys in foreign slots: {server.report.why_keys_are_unchecked}"
     if server.report.why_writes_are_unchecked:
         yield f"primary {name} could not be checked for a CLIENT PAUSE: {server.report.why_writes_are_unchecked}"

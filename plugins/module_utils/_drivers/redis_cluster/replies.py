@@ -28,7 +28,6 @@ _ENDED = ("success", "cancelled", "canceled", "completed")
 UP, COPYING, BEHIND, DOWN, WRONG_PRIMARY = "up", "copying", "behind", "down", "wrong_primary"
 """The states of a replica's link. UP: the replica has applied the writes up to an offset read from its primary."""
 
-NOT_PERMITTED = "the driver's user needs"
 LIST_LIBRARIES = ("FUNCTION", "LIST", "WITHCODE")
 type OpenSlots = Mapping[int, str]
 """A map from each slot that is being migrated to the id of the other node in that migration."""
@@ -152,6 +151,7 @@ class NodeReport(MemberReport):
     stray_keys: StrayKeys | None = None
     why_jobs_are_unknown: str = ""
     why_keys_are_unchecked: str = ""
+    is_key_check_denied: bool = False
     libraries: Mapping[str, bytes] | None = frozendict()
     holds_writes: bool = False
     why_writes_are_unchecked: str = ""

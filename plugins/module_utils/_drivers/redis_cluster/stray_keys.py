@@ -13,7 +13,7 @@ from dataclasses import replace
 from ..._model.errors import ClusterError
 from .connection import CommandRefusedError, NodeConnection, raise_first_refusal
 from .key_transfer import MigrationEndpoint, count_commands
-from .replies import NOT_PERMITTED, NodeReport, StrayKeys, count_keys_by_database, counted_memory, parse_settings
+from .replies import NodeReport, StrayKeys, count_keys_by_database, counted_memory, parse_settings
 from .server import Server
 from .shards import ALL_SLOTS, as_slot_set, slot_count, slot_list
 
@@ -53,7 +53,8 @@ async def add_stray_keys(
     except (ClusterError, ValueError) as error:
         is_denied = isinstance(error, CommandRefusedError) and error.code == "NOPERM"
         rule = "+multi +exec +dbsize +cluster|countkeysinslot" + " +select" * any(databases)
-        return replace(report, why_keys_are_unchecked=f"{NOT_PERMITTED} {rule}" if is_denied else str(error))
+        why = f"the driver's user needs {rule}" if is_denied else str(error)
+        return replace(report, why_keys_are_unchecked=why, is_key_check_denied=is_denied)
 
 
 async def find_remaining_keys(node: MigrationEndpoint) -> StrayKeys | None:

@@ -17,7 +17,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.maintenance import (
     build_maintenance_readiness,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.replies import NOT_PERMITTED
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.server import Server
 
 from .test_redis_cluster import (
@@ -376,7 +375,7 @@ def test_unfit_replica_beside_a_fit_one_is_a_fault_if_redis_may_elect_it(unfit, 
 @pytest.mark.parametrize(
     ("changes", "fault"),
     [
-        ({1: {"report": {"why_keys_are_unchecked": f"{NOT_PERMITTED} +multi"}}}, "+multi"),
+        ({1: {"report": {"why_keys_are_unchecked": "needs +multi", "is_key_check_denied": True}}}, "+multi"),
         ({1: {"report": {"why_writes_are_unchecked": "NOPERM"}}}, "could not be checked for a CLIENT PAUSE"),
         ({1: {"info": {"min_slaves_good_slaves": "0"}}}, "fewer working replicas"),
         ({4: seen_by(4, 4, flags=frozenset({"myself", "slave", "nofailover"}))}, "would not take over"),
