@@ -131,7 +131,11 @@ class ActionModule(ActionBase):
     ) -> ScheduledTopologies:
         inventories = [*map(str, self._resolve("__schedule_local_inventories"))]
         name, place = str(self._resolve("schedule_name")), str(self._resolve("__schedule_place"))
-        return ScheduledTopologies(name, place, inventories, project["topologies"] if project else (), tried or {})
+        names, may_move_state = (
+            project["topologies"] if project else (),
+            bool(self._resolve("__schedule_may_move_state")),
+        )
+        return ScheduledTopologies(name, place, inventories, names, tried or {}, may_move_state)
 
     def _read_tried_topologies(self) -> ScheduledTopologies:
         """Return the topologies, with what the trial on a host or in Kubernetes has found."""

@@ -63,6 +63,7 @@ class TopologyState:
     ``why_temporary``: in a one-off job whose state ends with its container, a message that has the fix.
     ``must_last``: whether the run may change the cluster only while it can read a lasting state.
     ``would_last``: in a trial, which stores nothing, whether the state of the scheduled runs lasts.
+    ``tried_memory``: in a trial, the option ``memory``.
 
     :param backend: without one, the state ends with the process.
     :param lock_timeout: seconds to wait for another run that is changing the cluster.
@@ -81,6 +82,7 @@ class TopologyState:
         self.findings: list[Finding] = []
         self.lock_timeout = lock_timeout
         self.converges = self.must_last = self.would_last = False
+        self.tried_memory: str | None = None
         self.store = StateStore(topology.name, backend, clock, self.warn)
         self.why_temporary = self._describe_temporary_state(backend, context.job)
         self.lock = backend.create_lock() if backend else Lock()
@@ -127,7 +129,7 @@ class TopologyState:
         names = {name: observation.name_in_source(name, state.known_nodes.source_names) for name in observation.members}
         absences = {name: state.polls.missing.get(listed_as) for name, listed_as in sorted(names.items())}
         return {
-            **describe_for_record(self.pause.cluster, discovery),
+            **describe_for_record(self.pause.cluster, discovery, self.tried_memory),
             "folder": None if self.store.is_remote else self.location,
             "location": self.location,
             "lasts": self.lasts or self.would_last,
@@ -205,7 +207,7 @@ def open_state(
         if state.store.is_foreign:  # every scheduled run would fail
             raise StateError(state.store.problem)
         state = _copy_state_for_trial(state, topology, copy)
-        state.pause = PauseSwitch(state.store, cluster, neighbours)
+        state.pause, state.tried_memory = PauseSwitch(state.store, cluster, neighbours), memory
         may_lack_volume = bool(job) and not awx_job and not (backend and backend.is_remote)
         if not may_lack_volume and (backend or memory is not None):
             for finding in _check_place(backend, memory is None) if backend else findings:

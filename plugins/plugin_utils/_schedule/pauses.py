@@ -35,6 +35,7 @@ class ScheduledTopologies:
     :param inventories: the schedule's inventory files and directories.
     :param names: the names of its topologies, if they are known. An encrypted file does not show them.
     :param tried: what a trial has found out about each topology.
+    :param may_move_state: whether the runs may get a ``memory`` that neither the files nor a trial show.
     """
 
     def __init__(
@@ -44,6 +45,7 @@ class ScheduledTopologies:
         inventories: Sequence[str],
         names: Sequence[str],
         tried: Mapping[str, Mapping[str, Any]] = frozendict(),
+        may_move_state: bool = False,
     ) -> None:
         paths = [Path(os.path.abspath(one)) for one in inventories]
         files = [file for path in paths for file in _find_cluster_files(path)]
@@ -59,6 +61,9 @@ class ScheduledTopologies:
             one: describe_scheduled_cluster(one, file_of.get(one), self._written.get(one, {}), tried.get(one, {}))
             for one in topologies
         }
+        for key, cluster in clusters.items():
+            if may_move_state or not place.startswith("host ") or (self._inventories and key not in tried):
+                cluster.pop("folder", None)
         for cluster in (one for one in clusters.values() if one["is_template"]):
             cluster["inventories"] = self._inventories
         self.full_record = schedules.ScheduleRecord(name, place, topologies, [*map(label_file, files)], clusters)

@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describes a topology for a schedule's record, from its cluster file and the trial. Every user can read the record."""
 
-import os
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
@@ -13,10 +12,8 @@ from ...module_utils._config.topology import parse_topology_for_state
 from ...module_utils._config.values import parse_time
 from ...module_utils._model.errors import ClusterError, OptionError
 from ...module_utils._model.options import Topology
-from ...module_utils._state.storage.address import SCHEME, object_name, parse_address
 from ...module_utils._state.storage.definitions import hash_written_source, read_definition
-from ...module_utils._state.storage.directory import list_directories_by_source
-from ...module_utils._state.storage.known_schedules import describe_topology
+from ...module_utils._state.storage.known_schedules import describe_place, describe_topology
 from ...module_utils._state.storage.schedules import ScheduleRecord
 from ...module_utils._strategies import registry as strategies
 
@@ -56,7 +53,8 @@ def describe_scheduled_cluster(
         is_static = all(one.strategy == "static" for one in topology.source.parts)
         with suppress(ClusterError):
             found |= describe_topology(topology, strategies.discover(topology.source) if is_static else None)
-            found["state"] = _locate_state(topology, written.get("memory"))
+            if not _is_unresolved([memory := written.get("memory")]):
+                found |= describe_place(topology, None if memory is None else str(memory))
     # The inventory's variables can replace what the file has.
     found["is_template"] = not topology or tried.get("sources", found.get("sources")) != found.get("sources")
     with suppress(OptionError):
@@ -94,11 +92,3 @@ def _parse_written(name: str, written: Mapping[str, Any]) -> Topology | None:
         return parse_topology_for_state({**options, "topology": name})
     except ClusterError, LookupError, TypeError, AttributeError:  # Ansible has not checked the types
         return None
-
-
-def _locate_state(topology: Topology, memory: Any) -> str:
-    if not isinstance(memory, str) or _is_unresolved([memory]) or "$" in memory:
-        return ""
-    if address := parse_address(memory):
-        return f"{SCHEME}{address.namespace}/{object_name(topology.name)}"
-    return list_directories_by_source(memory, topology)[0] if os.path.isabs(memory) else ""

@@ -43,6 +43,10 @@ __schedule_trial_options:
 __schedule_can_try: >-
   {{ schedule_trial | bool and (schedule_backend == 'cron' or (schedule_backend == 'systemd' and schedule_systemd_start | bool)
                                 or (schedule_backend == 'kubernetes' and schedule_kubernetes_output is not defined)) }}
+# Whether the runs may keep their state in a place that the role cannot find out
+__schedule_may_move_state: >-
+  {{ schedule_playbook is not match('selfheal[.]cluster[.]')
+     or (schedule_systemd_settings | to_json is search('SELFHEAL_CLUSTER_MEMORY|EnvironmentFile') and (ansible_check_mode or not __schedule_can_try)) }}
 # The environment variables that runs and trials get with systemd, cron and Kubernetes
 __schedule_run_environment: >-
   {{ {'SELFHEAL_CLUSTER_INTERVAL': __schedule_interval | round(0, 'ceil') | int | string}
@@ -100,7 +104,7 @@ __schedule_path: /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 __schedule_probe_pairs: "{{ __schedule_probe.stdout.split('\n') | map('split', '=', 1) | selectattr(1, 'defined') | groupby(0) }}"
 __schedule_facts: >-
   {{ dict(['user', 'systemd', 'runs', 'cron', 'config', 'remote_tmp', 'lacks', 'mails', 'programs', 'missing',
-           'own', 'foreign', 'files', 'trial', 'last', 'owner', 'outdated', 'unit']
+           'own', 'foreign', 'files', 'trial', 'last', 'owner', 'state', 'outdated', 'unit']
           | product([[]]))
      | combine(dict(__schedule_probe_pairs | map('first') | zip(__schedule_probe_pairs | map('last') | map('map', 'last')))) }}
 # Ansible polls a running task a thousand times a second, which costs a loop a sixth of a CPU. No environment variable

@@ -105,6 +105,6 @@
   reason: Wording only.
 - file: _state/safeguards/unaware_schedules.py
   function: _shares_state
-  original: return now.to_unix_time(store.state.scheduled) >= max(since)
-  mutated: return now.to_unix_time(store.state.scheduled) > max(since)
+  original: return bool(used) and max(used) >= max(since)
+  mutated: return bool(used) and max(used) > max(since)
   reason: The two times come from different clock readings, and are never equal.

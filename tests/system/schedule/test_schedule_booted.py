@@ -264,6 +264,21 @@ def self_contained(kubeconfig: Path) -> str:
     return yaml.safe_dump(content)
 
 
+def test_dynamic_user_takes_over_the_state_that_root_has_used_before_the_first_run(
+    schedule: Role, host: Booted, nodes: list[Beam]
+) -> None:
+    file = schedule.inventory(chat=topology_of_nodes(nodes))
+    schedule.apply(schedule_systemd_start=False).ok()
+    schedule.ansible.playbook("selfheal.cluster.pause", "-i", str(file), "-e", "for=1h").ok()
+    states = ("find", "/var/lib/selfheal-selfheal/", "-name", "state.json")
+    (state,) = host.ok(*states).split()
+    host.ok("systemctl", "daemon-reload")
+    host.ok("systemctl", "start", UNIT)
+    assert host.ok(*states).split() == [state]
+    assert json.loads(host.ok("cat", state))["scheduled"]
+    assert not is_whole(nodes)
+
+
 def test_trial_runs_the_project_in_the_sandbox_and_a_failed_one_changes_nothing(
     schedule: Role, host: Booted, nodes: list[Beam]
 ) -> None:

@@ -18,7 +18,7 @@ from tests.harness.ansible.inventories import static, write
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
 from tests.harness.paths import COLLECTIONS
 from tests.harness.schedule.machine import ANSIBLE_PLAYBOOK, AS_NOBODY
-from tests.harness.schedule.role import Scheduler, scheduler
+from tests.harness.schedule.role import Scheduler, Service, scheduler
 
 RUN = "/etc/selfheal/selfheal/run"
 OUTPUT = "/var/lib/selfheal/selfheal/output"
@@ -47,6 +47,36 @@ def as_root(schedule: Scheduler, duration: str):
 def is_schedule_paused(schedule: Scheduler) -> bool:
     schedule.host.run(RUN)
     return "no changes are made until" in " ".join(schedule.host.read(OUTPUT).split())
+
+
+@pytest.mark.parametrize("backend", ["cron", "systemd"])
+def test_root_shares_the_state_of_another_users_schedule_before_its_first_run(tmp_path: Path, backend: str) -> None:
+    options = {"backend": backend, f"{backend}_user": "nobody", "trial": backend == "cron", "inventories": [FILE]}
+    home = "/var/lib/selfheal/selfheal" if backend == "cron" else "/var/lib/selfheal-selfheal"
+    with scheduler(tmp_path, **options) as schedule, beams(2) as nodes:
+        write_file(schedule, nodes)
+        schedule.apply().ok()
+        schedule.ansible.playbook("selfheal.cluster.converge", "-i", FILE, "--check").ok()
+        assert schedule.host.run("ls", "-A", home).stdout == "", "neither the trial nor check mode has stored anything"
+        as_root(schedule, "1h")
+        tasks = [
+            {"selfheal.cluster.membership_info": {"topology": "chat"}},
+            {"selfheal.cluster.membership": {"topology": "chat"}},
+            {"selfheal.cluster.membership": {"topology": "chat", "duration": 1, "interval": 1}},
+            {"ansible.builtin.include_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology_name": "chat"}},
+        ]
+        for playbook in ("selfheal.cluster.status", [{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]):
+            assert "does not share" not in schedule.ansible.playbook(playbook, "-i", FILE).ok().text
+        assert schedule.host.run("find", home, "-not", "-user", "nobody").stdout == ""
+
+        if backend == "cron":
+            schedule.host.run(RUN)
+        else:
+            Service(schedule.host, "selfheal").start().communicate(timeout=300)
+        assert not is_whole(nodes)
+        (state,) = schedule.host.run("find", home, str(tmp_path), "-name", "state.json").stdout.split()
+        assert state.startswith(home)
+        assert "last used by a scheduled run" in schedule.ansible.playbook("selfheal.cluster.status", "-i", FILE).text
 
 
 def test_ordinary_user_beside_the_cron_job_of_root(tmp_path: Path) -> None:

@@ -66,6 +66,7 @@ def test_systemd_schedule_switches_from_timer_to_loop_and_is_removed_completely(
         f"{UNITS}/selfheal.service",
         f"{UNITS}/selfheal.timer",
         f"{UNITS}/timers.target.wants/selfheal.timer",
+        "/var/lib/selfheal-selfheal",
     ]
     assert there[CONFIG_DIR].startswith("d700")
     assert there[f"{CONFIG_DIR}/CHAT_COOKIE.secret"].startswith("f600 root")

@@ -18,6 +18,7 @@ from ..storage.clock import now as read_clock
 from ..storage.known_schedules import (
     KnownSchedule,
     find_folders_of_schedule,
+    find_recorded_folder,
     find_schedules_elsewhere,
     find_schedules_here,
 )
@@ -79,22 +80,26 @@ def _shares_state(schedule: KnownSchedule, store: StateStore) -> bool:
     if not backend:
         return False
     named = schedule.record.describe(schedule.topology).state
-    if named == backend.location and not schedule.path:
+    is_recorded = not schedule.path and find_recorded_folder(schedule) == backend.location
+    if is_recorded and named:
         return True
     owners = [name for name in schedules.list_schedules() if backend.group in schedules.list_state_directories(name)]
     if owners and (schedule.path or schedule.name not in owners):
         return False
-    if store.state.scheduled is None:
+    if store.state.scheduled is None and not is_recorded:
         return False
     # The schedule may have left this state since then.
-    now, since = store.clock(), [-math.inf]
+    since = [-math.inf]
+    used = [] if store.state.scheduled is None else [store.clock().to_unix_time(store.state.scheduled)]
     with suppress(OSError):
-        if named or (schedule.path and not backend.is_remote):
+        if is_recorded:
+            used.append(schedules.public_record_path(schedule.name).stat().st_mtime)
+        if named not in ("", backend.location) or (schedule.path and not backend.is_remote):
             since.append((schedule.path or schedules.public_record_path(schedule.name)).stat().st_mtime)
         folders = () if schedule.path else find_folders_of_schedule(schedule.name, schedule.topology) or ()
         states = (read_state_if_possible(one) for one in folders if one != backend.location)
         since += (read_clock().to_unix_time(one.scheduled) for one in states if one.scheduled is not None)
-    return now.to_unix_time(store.state.scheduled) >= max(since)
+    return bool(used) and max(used) >= max(since)
 
 
 def _list_ends_of_pauses(schedule: KnownSchedule, own: ClusterDescription, store: StateStore) -> Iterator[float]:
@@ -117,7 +122,7 @@ def _advise(schedule: KnownSchedule, own: ClusterDescription, hours: int, invent
     how = f"run `{shlex.join(command)}`" if inventories else f"run membership_pause with for: {hours}h"
     return (
         f"To pause the schedule, {how}{user}. To share its state instead, work as the schedule's user with the "
-        "topology that it was installed with, after its first run"
+        "topology that it was installed with"
     )
 
 

@@ -15,6 +15,7 @@ from ..._model.options import Topology
 from .backend import StateError
 from .clock import now
 from .identity import hash_topology, hash_topology_on_any_controller
+from .private_files import create_directory_for
 from .schema import decode_state
 
 STATE_FILE, COPY_FILE = "state.json", "state.copy.json"
@@ -78,13 +79,17 @@ def _name_prefix(name: str) -> str:
     return _UNSAFE_CHARACTERS.sub("_", name)[:64]
 
 
-def create_directory(folder: str) -> None:
+def create_directory(folder: str, owner: int | None = None) -> None:
     """Create the topology's directory and its parent, accessible only to the current user.
 
+    :param owner: the user for whom root creates them instead.
     :raises StateError: a directory cannot be created, or another user could write to it.
     """
     for path in (os.path.dirname(folder), folder):
         try:
+            if owner is not None:
+                create_directory_for(path, owner)
+                continue
             os.makedirs(path, 0o700, exist_ok=True)
             status = os.lstat(path)
         except FileExistsError:
@@ -99,7 +104,7 @@ def check_directory(folder: str) -> None:
     for path in (os.path.dirname(folder), folder):
         with suppress(OSError):
             _check_is_private(path, os.lstat(path))
-    nearest = _find_existing_parent(folder)
+    nearest = find_existing_parent(folder)
     if not (os.path.isdir(nearest) and os.access(nearest, os.W_OK | os.X_OK)):
         raise StateError(
             f"state directory {os.path.dirname(folder)} (option memory) cannot be used, because the run cannot "
@@ -114,14 +119,14 @@ def check_free_space(folder: str) -> None:
     Root may also use the reserved blocks.
     """
     with suppress(OSError):
-        disk = os.statvfs(_find_existing_parent(folder))
+        disk = os.statvfs(find_existing_parent(folder))
         blocks, files = (disk.f_bavail, disk.f_favail) if os.geteuid() else (disk.f_bfree, disk.f_ffree)
         if (disk.f_blocks and not blocks) or (disk.f_files and not files):
             raise StateError(f"the disk of the state directory {os.path.dirname(folder)} is full. Free some space")
 
 
-def _find_existing_parent(path: str) -> str:
-    return path if os.path.lexists(path) else _find_existing_parent(os.path.dirname(path))
+def find_existing_parent(path: str) -> str:
+    return path if os.path.lexists(path) else find_existing_parent(os.path.dirname(path))
 
 
 def _check_is_private(path: str, status: os.stat_result) -> None:

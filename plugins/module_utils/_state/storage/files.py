@@ -24,6 +24,7 @@ from .directory import (
     check_free_space,
     create_directory,
     find_directories_by_name,
+    find_existing_parent,
     read_state,
 )
 from .lock import FileLock
@@ -57,8 +58,9 @@ class StateFiles(StateBackend):
 
     @classmethod
     def of_any_user(cls, folder: str, clock: Callable[[], ClockReading]) -> StateFiles:
-        """Open an existing directory, which root may use on behalf of its owner, or raise OSError."""
-        owner = os.lstat(folder).st_uid
+        """Open a directory, which root may use or create on behalf of its owner, or raise OSError."""
+        nearest = find_existing_parent(folder)
+        owner = os.stat(nearest, follow_symlinks=nearest != folder).st_uid
         return cls(folder, clock, None if owner == os.geteuid() else owner)
 
     def clock(self) -> ClockReading:
@@ -137,8 +139,7 @@ class StateFiles(StateBackend):
         After a failure the old file is kept, but later runs discard its poll history, because a node recorded there as
         absent may have reappeared.
         """
-        if self._owner is None:
-            create_directory(self.location)
+        create_directory(self.location, self._owner)
         try:
             with self._hold_state_lock():
                 state = self.read(now) or State()

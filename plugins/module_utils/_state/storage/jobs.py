@@ -13,6 +13,7 @@ from ..._io.awx_job import NAME_PREFIX, current_awx_job
 
 SCHEDULE_VARIABLE = "SELFHEAL_CLUSTER_SCHEDULE"
 """The role ``schedule`` sets this environment variable to the schedule's name."""
+MEMORY_VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
 INVENTORIES_VARIABLE = "SELFHEAL_CLUSTER_INVENTORY_SOURCES"
 _TRIAL_VARIABLE = "SELFHEAL_CLUSTER_TRIAL"
 """The role sets this in a trial, except in AWX."""

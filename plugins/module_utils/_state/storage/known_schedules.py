@@ -12,10 +12,11 @@ from typing import Any, NamedTuple
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.options import Topology
 from . import schedules
+from .address import SCHEME, object_name, parse_address
 from .definitions import defines_topology, read_definition
 from .directory import find_directories_by_name, list_directories_by_source
 from .identity import hash_sources
-from .jobs import is_trial
+from .jobs import MEMORY_VARIABLE, SCHEDULE_VARIABLE, is_trial
 from .namesakes import ListedCluster, read_state_if_possible
 from .sameness import ClusterDescription, Likeness, compare_clusters
 from .schedules import ScheduleRecord
@@ -101,9 +102,34 @@ def find_folders_of_schedule(name: str, topology: str) -> list[str] | None:
     return None
 
 
-def describe_for_record(cluster: ListedCluster, discovery: Discovery | None) -> Any:
+def find_recorded_folder(schedule: KnownSchedule) -> str:
+    """Return where a schedule on this host keeps a topology's state, also before its first run, or else nothing."""
+    stored = schedule.record.describe(schedule.topology)
+    directory = schedules.find_state_directory(schedule.name) if stored.folder else None
+    return os.path.join(directory, stored.folder) if directory else stored.state
+
+
+def describe_for_record(cluster: ListedCluster, discovery: Discovery | None, memory: str | None = None) -> Any:
     """Return the key that a schedule's trial adds to the result key ``memory``. Other runs add none."""
-    return {TRIAL_KEY: describe_topology(cluster.topology, discovery)} if is_trial() else {}
+    if not is_trial():
+        return {}
+    selected = os.environ.get(MEMORY_VARIABLE)
+    if memory is None and selected not in (
+        "",
+        *schedules.list_state_directories(os.environ.get(SCHEDULE_VARIABLE, "")),
+    ):
+        memory = selected
+    return {TRIAL_KEY: describe_topology(cluster.topology, discovery) | describe_place(cluster.topology, memory)}
+
+
+def describe_place(topology: Topology, memory: str | None) -> dict[str, Any]:
+    """Return the fields of a ``ScheduledCluster`` that locate the state, given the option ``memory``."""
+    if memory is None:
+        return {"state": "", "folder": os.path.basename(list_directories_by_source(os.sep, topology)[0])}
+    if address := parse_address(memory):
+        return {"state": f"{SCHEME}{address.namespace}/{object_name(topology.name)}", "folder": ""}
+    is_fixed = os.path.isabs(memory) and "$" not in memory
+    return {"state": list_directories_by_source(memory, topology)[0] if is_fixed else "", "folder": ""}
 
 
 def describe_topology(topology: Topology, discovery: Discovery | None) -> dict[str, Any]:

@@ -14,14 +14,14 @@ from ..._model.findings import Code, Finding
 from ..._model.options import Topology
 from ..._strategies.registry import get_declared_options
 from . import schedules
-from .address import parse_address
+from .address import SCHEME, parse_address
 from .backend import StateBackend, StateError
 from .clock import ClockReading, now
-from .directory import list_directories_by_source, topology_directory
+from .directory import find_directories_by_name, list_directories_by_source, topology_directory
 from .files import StateFiles
-from .jobs import SCHEDULE_VARIABLE
-from .known_schedules import KnownSchedule, find_folders_of_schedule, find_schedules_here
-from .namesakes import ListedCluster
+from .jobs import MEMORY_VARIABLE, SCHEDULE_VARIABLE
+from .known_schedules import KnownSchedule, find_folders_of_schedule, find_recorded_folder, find_schedules_here
+from .namesakes import ListedCluster, read_state_if_possible
 from .records import MaintenanceRecord
 from .sameness import Likeness, Nodes
 from .schema import State
@@ -29,7 +29,6 @@ lazy from .config_map import StateConfigMap  # most runs need no Kubernetes clie
 lazy from .namespace import open_namespace, select_access
 lazy from .ownership import Ownership
 
-_ENVIRONMENT_VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
 _DISABLED_VALUES = ("false", "no", "none", "")
 _UNNAMED = "default"
 
@@ -61,7 +60,7 @@ def locate_state(
     if memory is None:
         if topology.name == _UNNAMED:
             return StateLocation(None)
-        memory = os.environ.get(_ENVIRONMENT_VARIABLE)
+        memory = os.environ.get(MEMORY_VARIABLE)
         if not memory:
             return _with_other_directories(_prefer_state_of_schedule(cluster, clock), topology)
     elif turns_state_off(memory):
@@ -82,7 +81,8 @@ def locate_state(
 
 def _find_folder(directory: str, cluster: ListedCluster) -> str:
     folder = topology_directory(directory, cluster.topology)
-    return cluster.find_state(folder) or cluster.name_new_state(folder)
+    is_own = os.path.dirname(folder) in schedules.list_state_directories(os.environ.get(SCHEDULE_VARIABLE, ""))
+    return cluster.find_state(folder, [cluster.label] if is_own else ()) or cluster.name_new_state(folder)
 
 
 def describe_unseen_maintenance(location: StateLocation, own: State) -> Iterator[Finding]:
@@ -113,7 +113,7 @@ def default_directory() -> str:
 
 def list_directories_of_host() -> list[StateFiles]:
     """Return a back end in each state directory that this host uses by default, or in which this user has paused."""
-    directories = [default_directory(), os.environ.get(_ENVIRONMENT_VARIABLE, "")]
+    directories = [default_directory(), os.environ.get(MEMORY_VARIABLE, "")]
     if os.environ.get("SUDO_USER"):
         directories.append(f"~{os.environ['SUDO_USER']}/.ansible/selfheal.cluster")
     directories += (one for name in schedules.list_schedules() for one in schedules.list_state_directories(name))
@@ -148,16 +148,21 @@ def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockR
         for name in (schedules.list_unrecorded_schedules() if may_share else ())
     ]
     for schedule in _find_schedules_with_topology(cluster) if may_share else ():
-        name, record = schedule.name, schedule.record
+        name, recorded = schedule.name, find_recorded_folder(schedule)
         subject = f"this run does not share its lock with the schedule {name!r} on this host"
+        if recorded.startswith(SCHEME):
+            place = recorded.rpartition("/")[0]
+            warnings.append(f"{subject}, which keeps its state in {place}. Set the option memory to that")
+            continue
         try:
-            folders = find_folders_of_schedule(name, topology.name)
-            folder = topology_directory(os.path.dirname(folders[0]), topology) if folders else ""
-            if folders and folder in folders:
-                if found := cluster.find_state(folder, record.files):
+            folders = _list_folders_of_schedule(schedule, recorded)
+            if folder := _select_folder(folders, topology):
+                if found := _find_state_of_schedule(schedule, folder, cluster):
                     own = StateFiles(topology_directory(default, topology), clock)
                     return StateLocation(StateFiles.of_any_user(found, clock), list(_describe_unused_state(own)))
-                continue
+                if read_state_if_possible(folder).nodes:
+                    continue
+                folders = []  # only its first run will show whether it has this cluster
         except OSError:
             warnings.append(
                 f"{subject}, because this user cannot read that state. Run the playbook as its user or as root, or "
@@ -174,6 +179,36 @@ def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockR
         else:
             warnings.append(f"{subject}, because the schedule has not run yet")
     return StateLocation(StateFiles(_find_folder(default, cluster), clock), warnings)
+
+
+def _list_folders_of_schedule(schedule: KnownSchedule, recorded: str) -> list[str]:
+    """Return the folders that a schedule has for a topology's name, and last the one that its next run will create.
+
+    :raises OSError: this user cannot read the schedule's state.
+    """
+    if not schedule.record.describe(schedule.topology).state:
+        return [*(find_folders_of_schedule(schedule.name, schedule.topology) or ()), *filter(None, [recorded])]
+    try:
+        return [*find_directories_by_name(os.path.dirname(recorded), schedule.topology), recorded]
+    except FileNotFoundError:  # only the schedule's user can create a directory that it owns
+        return []
+
+
+def _select_folder(folders: Sequence[str], topology: Topology) -> str | None:
+    if not folders:
+        return None
+    directory = os.path.dirname(folders[0])
+    candidates = (topology_directory(directory, topology), *list_directories_by_source(directory, topology))
+    return next((one for one in candidates if one in folders), None)
+
+
+def _find_state_of_schedule(schedule: KnownSchedule, folder: str, cluster: ListedCluster) -> str | None:
+    """Return the schedule's folder or a namesake's, or None if they all have the states of other clusters."""
+    if schedule.record.describe(schedule.topology).state:  # other clusters may use that directory too
+        return cluster.find_state(folder)
+    found = cluster.find_state(folder, schedule.record.files)
+    is_new = not found and schedule.likeness is Likeness.SAME and not read_state_if_possible(folder).nodes
+    return folder if is_new else found
 
 
 def _find_schedules_with_topology(cluster: ListedCluster) -> list[KnownSchedule]:

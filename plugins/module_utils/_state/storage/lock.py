@@ -44,8 +44,7 @@ class FileLock(Lock):
         now = asyncio.get_running_loop().time
         end = now() + timeout
         try:
-            if self._owner is None:
-                create_directory(os.path.dirname(self._path))
+            create_directory(os.path.dirname(self._path), self._owner)
             file = open_private(self._path, self._owner)
             try:
                 while not try_to_lock(file):

@@ -25,6 +25,7 @@ from .directory import read_state
 from .identity import hash_sources
 from .jobs import INVENTORIES_VARIABLE, SCHEDULE_VARIABLE, detect_run_context
 from .sameness import ClusterDescription, Likeness, Nodes, compare_clusters
+from .schedules import read_public_record
 from .schema import State, decode_state
 
 SCHEDULE_LABEL = "the schedule "
@@ -106,13 +107,14 @@ class ListedCluster:
         if not (self.label or namesakes):
             return folder
         states = {one: read_state_if_possible(one) for one in (folder, *namesakes)}
-        known = {one: ClusterDescription.of_state(state) for one, state in states.items()}
+        known = {one: _describe_state(state) for one, state in states.items()}
         found = next((one for one, state in states.items() if self.label in state.files), None)
         if not found and (
             self.label in owners or not (known[folder].last_nodes or states[folder].files or namesakes or owners)
         ):
             found = folder
         found = found or next((one for one in states if self._has_nodes_of(known[one])), None)
+        found = found or next((one for one, state in states.items() if _awaits_this_schedule(state)), None)
         if found:
             self.is_confirmed = True
             return found
@@ -138,6 +140,18 @@ class ListedCluster:
             return True
         last = state.node_lists[-1]
         return f"{self.file} on " in last.by or (last.is_scheduled and detect_run_context().is_scheduled)
+
+
+def _describe_state(state: State) -> ClusterDescription:
+    """Describe the cluster of a state's last run, or that of its pause if ``pause`` has created the state."""
+    ran = ClusterDescription.of_state(state)
+    return ran if ran.last_nodes else ran._replace(nodes=ClusterDescription.of_pause(state).nodes)
+
+
+def _awaits_this_schedule(state: State) -> bool:
+    """Return True for a state without nodes, which a file has created from which this run's schedule was installed."""
+    record = read_public_record(name) if (name := os.environ.get(SCHEDULE_VARIABLE)) else None
+    return bool(record and not state.nodes and set(record.files) & set(state.files))
 
 
 def read_state_if_possible(folder: str) -> State:

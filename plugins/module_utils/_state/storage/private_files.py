@@ -55,6 +55,20 @@ def replace_file(
         _sync_folder(os.path.dirname(path))
 
 
+def create_directory_for(path: str, owner: int) -> None:
+    """Create a directory and its missing parents for another user, within a directory of that user."""
+    if os.path.lexists(path):
+        return
+    create_directory_for(os.path.dirname(path), owner)
+    with _locate(path, owner) as (name, folder), contextlib.suppress(FileExistsError):
+        os.mkdir(name, 0o700, dir_fd=folder)
+        new = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=folder)
+        try:
+            os.fchown(new, owner, os.stat(os.pardir, dir_fd=new).st_gid)
+        finally:
+            os.close(new)
+
+
 def set_modification_time(path: str, seconds: int, owner: int | None = None) -> None:
     with _locate(path, owner) as (name, folder):
         os.utime(name, (seconds, seconds), dir_fd=folder, follow_symlinks=False)

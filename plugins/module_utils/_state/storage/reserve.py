@@ -54,8 +54,7 @@ class ReserveFile(Reserve):
 
     @contextmanager
     def _open(self) -> Generator[int]:
-        if self._owner is None:
-            create_directory(self._folder)  # refuses a directory in which another user could plant events
+        create_directory(self._folder, self._owner)  # refuses a directory in which another user could plant events
         try:
             with hold_file_lock(self._path, self._owner), open(open_private(self._path, self._owner), "rb") as file:
                 yield file.fileno()

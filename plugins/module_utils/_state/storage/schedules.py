@@ -37,6 +37,7 @@ class ScheduledCluster(NamedTuple):
     ``inventories``: for such a file, the labels of the other inventories.
     ``written``: the digest of a ``Definition``, which shows an edit of a template too.
     ``state``: the location of the state, if the topology sets ``memory``. ``paused_until``: a Unix time.
+    ``folder``: if it does not, the name of its subdirectory in the schedule's state directory.
     """
 
     nodes: Mapping[str, str | None] = frozendict()
@@ -48,6 +49,7 @@ class ScheduledCluster(NamedTuple):
     state: str = ""
     paused_until: float = 0.0
     inventories: Sequence[str] = ()
+    folder: str = ""
 
 
 class ScheduleRecord(NamedTuple):
@@ -91,6 +93,14 @@ def list_schedules() -> list[str]:
 
 def list_state_directories(schedule: str) -> list[str]:
     return [pattern.format(schedule) for pattern in SCHEDULE_DIRECTORIES]
+
+
+def find_state_directory(schedule: str) -> str | None:
+    """Return the schedule's state directory. The role creates only the home above it, and the first run the rest."""
+    directories = list_state_directories(schedule)
+    homes = (pattern.partition("{}")[0] + schedule for pattern in SCHEDULE_DIRECTORIES)
+    with_home = (one for one, home in zip(directories, homes, strict=True) if os.path.isdir(home))
+    return next(filter(os.path.isdir, directories), None) or next(with_home, None)
 
 
 def notice_directory(schedule: str) -> Path:

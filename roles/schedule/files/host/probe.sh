@@ -66,6 +66,11 @@ done
 if [ -d "$home" ]; then
     stat -c owner=%U "$home"
 fi
+for path in "/var/lib/selfheal-$name" "/var/lib/private/selfheal-$name"; do
+    if [ -e "$path" ] || [ -L "$path" ]; then
+        printf 'state=%s\n' "$path"
+    fi
+done
 if [ -d /run/systemd/system ]; then
     # Detect an interrupted run of the role: units that systemd has not reloaded, and files newer than the running loop
     systemctl show --property=NeedDaemonReload "$name.service" "$name.timer" | sed -n 's/^NeedDaemonReload=yes$/outdated=units/p' | sort -u

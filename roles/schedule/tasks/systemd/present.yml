@@ -57,6 +57,15 @@
     loop_var: __schedule_item
   register: __schedule_units_written
 
+# When the unit starts, systemd moves the directory for a dynamic user, and changes its owner.
+- name: Create the state directory, so that runs by hand can use it before the first scheduled run
+  ansible.builtin.file:
+    path: "/var/lib/{{ __schedule_state }}"
+    state: directory
+    owner: "{{ __schedule_systemd_user or 'root' }}"
+    mode: "0700"
+  when: __schedule_facts.state | length == 0
+
 # Only now, because the previous unit may have needed them
 - name: Remove the files and secrets that are no longer used
   selfheal.cluster.schedule_files:

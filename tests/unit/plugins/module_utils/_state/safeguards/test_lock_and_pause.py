@@ -221,9 +221,10 @@ def test_run_that_only_checks_the_lock_is_not_taken_for_its_holder(locks, tmp_pa
         assert locks[1].describe_current_holder() is None
 
 
-def test_directory_of_another_user_is_not_created(tmp_path: Path) -> None:
-    with pytest.raises(StateError, match="cannot be opened"):
-        takes(FileLock(str(tmp_path / "chat"), "2027-01-15 08:00 UTC", owner=os.getuid()))
+def test_directory_of_another_user_is_created_only_in_a_directory_of_that_user(tmp_path: Path) -> None:
+    with pytest.raises(StateError, match="cannot be created"):
+        takes(FileLock(str(tmp_path / "chat"), "2027-01-15 08:00 UTC", owner=os.getuid() + 1))
+    assert not (tmp_path / "chat").exists()
 
 
 @pytest.mark.parametrize(

@@ -457,7 +457,9 @@ def test_schedule_is_found_behind_others_and_before_its_first_state(tmp_path, mo
     schedule(tmp_path, file)
     for directory in ("etc/a", "var/a", "var/nightly"):  # a has no record and no job
         (tmp_path / directory).mkdir(parents=True)
-    assert unaware(file).startswith(f"the schedule 'nightly' on {socket.gethostname()} uses")
+    assert not unaware(file)
+    edited = File(tmp_path / "edited.cluster.yml", **EDIT)
+    assert unaware(edited).startswith(f"the schedule 'nightly' on {socket.gethostname()} uses")
     assert not is_schedule_paused(tmp_path, monkeypatch)
     (tmp_path / "var/nightly/chat-0").mkdir()
     assert not unaware(file)
