@@ -206,8 +206,9 @@ def shrinking(members: str, memory: Path, policy: Mapping[str, Any], **options: 
 
 def test_reversible_removal_prunes_a_live_member_but_no_guest(tmp_path: Path) -> None:
     shrinking("abcx", tmp_path, {})
-    end = Cluster("abcxy", memory=str(tmp_path), policy={"prune_live": None}).run()
-    assert events(end) == [("left", "x")]
+    cluster = Cluster("abcxy", memory=str(tmp_path), policy={"prune_live": None, "absent_for": 0})
+    cluster.listings = [{**cluster.listing("abc"), "generated": True}]
+    assert events(cluster.run()) == [("left", "x")]
 
 
 def test_only_a_down_member_is_pruned_if_removal_is_not_reversible(tmp_path: Path) -> None:
