@@ -65,6 +65,8 @@ class ChangeBlockers:
 
     def refuse_action_if_blocked(self, action: Action) -> Action:
         """Return the action unchanged, or a refusal if one of the blocking conditions applies to it."""
+        if self.paused and self.is_mesh and action.reason == Reason.NOT_YET:  # a table's refusal lists all obstacles
+            return action._replace(detail=f"the member stays for its delay, and until the pause ends: {self.paused}")
         if action.kind not in (CONNECT, PRUNE):
             return action
         if action.kind == CONNECT and action.node in self.withheld and action.reason != Reason.REPAIR:

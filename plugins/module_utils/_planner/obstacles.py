@@ -197,7 +197,7 @@ def _describe_obstacles(found: Sequence[Action]) -> str:
         return found[0].detail
     ordered = sorted(found, key=lambda one: one.reason != Reason.LAST_COPY)
     texts = [
-        f"({number}) {one.reason}: {_DELAY if one.reason == Reason.NOT_YET and one is not found[0] else one.detail}"
+        f"({number}) {one.reason}: {_DELAY if one.reason == Reason.NOT_YET else one.detail}"
         for number, one in enumerate(ordered, 1)
     ]
     return f"there are {len(found)} obstacles. {'. '.join(texts)}"

@@ -44,6 +44,7 @@ _DRAINING = (
     "the node has left the source and is still linked, and the policy keeps it. In a scale-down, let it stop. If it "
     "should stay, check the source"
 )
+_NO_TIME = "unless it stops by itself, the member will also stay after the delay"
 _MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
 """The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
 _LONGEST_DRAIN = 3600.0
@@ -93,7 +94,9 @@ def prune_actions(
             or _refuse_if_list_may_be_old(name, discovery, observation, policy, absence)
         )
         if not verdict and (early := refuse_until_due(name, observation, policy, absence)):
-            verdict = _refuse_prune(name, early.code, early.cause)
+            # The delay is still the reason, because the old nodes of a deploy stop by themselves.
+            later = early.code == Reason.NOT_YET and _refuse_unless_approved(name, discovery, observation, policy)
+            verdict = _refuse_prune(name, early.code, f"{_NO_TIME}: {later.detail}" if later else early.cause)
         if verdict and verdict.reason not in _TEMPORARY_REFUSALS:
             yield verdict
         else:

@@ -236,7 +236,10 @@ class RoundInputs:
         pruned, old_side = state.prune_budget.recently_pruned_nodes(), frozenset(node.name for node in self.old_side)
         absence = replace(read_absence_evidence(state, discovery, observation), old_side=old_side)
         caches = state.recorder.caches
-        if all(caches.are_answers_fresh(new.answers, old.answers) for old, new in pairwise((*earlier, discovery))):
+        pairs = pairwise((*earlier, discovery))
+        # An inspection makes no second query, and so predicts whether a cache would answer it.
+        is_cached = not self._checks_expiry and any(not one.from_source and one.ttl for one in discovery.answers)
+        if not is_cached and all(caches.are_answers_fresh(new.answers, old.answers) for old, new in pairs):
             absence = replace(absence, omissions=None)  # this round's own answers are independent
         if self._checks_expiry:
             absence = replace(absence, stale=self.describe_stale_answers((*earlier, discovery)))

@@ -37,8 +37,10 @@ def is_unusual_gap(gap: float, state: State) -> bool:
     """Return True if the gap since the last stored run is much longer than usual.
 
     The usual gap is the second longest of the last few: one outage does not change it, but a slower schedule does.
+    Runs by hand shorten the gaps, so it is at least the schedule's interval.
     """
-    return bool(state.gaps) and gap > _OUTAGE_FACTOR * sorted(state.gaps)[-2:][0]
+    interval = min(state.schedule_gaps or (), default=0.0)
+    return bool(state.gaps) and gap > _OUTAGE_FACTOR * max(sorted(state.gaps)[-2:][0], interval)
 
 
 def may_be_from_a_snapshot(state: State, now: ClockReading) -> bool:
