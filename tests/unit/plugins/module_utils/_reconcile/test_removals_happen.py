@@ -1,65 +1,28 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A member that should go is gone when the first report has promised it, and the printed command removes it at once.
+"""Removals behind DNS caches. ``test_removal_properties.py`` draws many more cases at random."""
 
-Each seed draws a source, a TTL, an interval between the runs, a delay, and whether the member has restarted.
-"""
-
-import os
 import random
 import re
-from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import DnsAnswerMetadata
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Clock, Runs, pruned, refusals
+from tests.harness.simulation.sources import CACHES, SimulatedSource
 
 from .._planner.plans import discovered, name, names
 
 LEAVING = name(5)
-SEEDS = range(int(os.environ.get("FUZZ_EXAMPLES", "1")) * 20)
-CACHES = ("cache", "cache that serves expired records", "cache that other clients fill")
 DNS = {"strategy": "dns", "config": {"query": "app.example.test", "node_basename": "app"}}
-OPTIONS = {
-    "static": {},
-    "command": {"strategy": "command", "config": {"argv": ["list-nodes"]}},
-    **dict.fromkeys(("nameserver", *CACHES), DNS),
-}
 PROMISE = re.compile(r"can be pruned at (.{16}) UTC, after (\d+) more runs?\D+(\d+) s")
-
-
-class Source:
-    """Lists five nodes until ``listed`` changes. A cache that cannot reach the zone has ``is_cut_off``."""
-
-    def __init__(self, kind, ttl, clock):
-        self.kind, self.ttl, self.clock = kind, ttl, clock
-        self.listed, self.is_cut_off = (1, 2, 3, 4, 5), False
-        self.cached, self.fetched = None, float("-inf")
-
-    def answer(self):
-        now, listed, ttl = self.clock().seconds, self.listed, self.ttl
-        if OPTIONS[self.kind] is not DNS:
-            return discovered(*listed)
-        if self.kind == CACHES[2] and self.cached and ttl and not self.is_cut_off and now - self.fetched >= ttl:
-            self.cached, self.fetched = self.listed, now - (now - self.fetched) % ttl
-        if self.kind in CACHES and now - self.fetched < ttl:
-            listed, ttl = self.cached, ttl - int(now - self.fetched)
-        elif self.kind in CACHES:
-            if self.kind != "cache" and self.cached and ttl:
-                listed, ttl = self.cached, 30
-            if not self.is_cut_off:
-                self.cached, self.fetched = self.listed, now
-        answer = DnsAnswerMetadata("app.example.test A", "127.0.0.53:53", now, ttl, self.kind == "nameserver")
-        return replace(discovered(*listed), answers=(answer,))
 
 
 class RunsOfSource(Runs):
     def __init__(self, place, cluster, source, **options):
-        super().__init__(place, cluster, source.clock, **OPTIONS[source.kind], **options)
+        super().__init__(place, cluster, source.clock, **DNS, **options)
         self.source = source
 
     def _wait(self, seconds):
@@ -72,14 +35,14 @@ class RunsOfSource(Runs):
 class Scene:
     """A mesh of five nodes under a schedule. The source has just dropped the fifth."""
 
-    def __init__(self, place, kind, ttl, interval, policy, restarts=False, jitter=lambda: 0.0):
+    def __init__(self, place, kind, ttl, interval, policy):
         self.clock, self.cluster = Clock(), Cluster(names(1, 2, 3, 4, 5))
         self.cluster.incarnations = dict.fromkeys(self.cluster.alive, "1")
-        self.source, self.interval, self.jitter = Source(kind, ttl, self.clock), interval, jitter
+        self.source = SimulatedSource(kind, ttl, self.clock, lambda number: discovered(number).nodes[0])
+        self.interval, self.jitter = interval, lambda: 0.0
         self.runs_with = lambda **options: RunsOfSource(place, self.cluster, self.source, policy=policy, **options)
         self.runs = self.runs_with()
         self.run(), self.run()
-        self.cluster.incarnations[LEAVING] = "2" if restarts else "1"
         self.source.listed = (1, 2, 3, 4)
 
     def run(self):
@@ -93,15 +56,6 @@ class Scene:
     @property
     def is_gone(self):
         return self.cluster.island(name(1)) == names(1, 2, 3, 4)
-
-
-def draw(place, seed):
-    choose = random.Random(seed)
-    kind, ttl = choose.choice([*OPTIONS, *CACHES]), choose.choice([0, 1, 5, 30, 60, 120, 300, 3600])
-    interval = choose.choice([one for one in (5, 30, 60, 180, 600, 3600) if one * 12 >= ttl])
-    policy = choose.choice([{}, {}, {"absent_for": 0}, {"absent_for": 60}, {"absent_for": 0, "confirmations": 3}])
-    print(f"{kind}, TTL {ttl}, every {interval} s, {policy}")
-    return Scene(place, kind, ttl, interval, policy, choose.random() < 0.3, lambda: choose.uniform(0, 2))
 
 
 def explain(result):
@@ -124,21 +78,6 @@ def assert_promise_is_kept(scene):
         scene.run()
         if scene.began - counted_at >= int(gap):
             counted_at, counted = scene.clock().wall, counted + 1
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_member_is_gone_after_the_promised_time_and_runs(tmp_path, seed):
-    assert_promise_is_kept(draw(tmp_path, seed))
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_printed_command_removes_the_member(tmp_path, seed):
-    scene = draw(tmp_path, seed)
-    result = scene.run_until_noticed()
-    if not pruned(result):
-        assert result["removable"] == [LEAVING]
-        scene.runs_with(remove=result["removable"]).converge(())
-    assert scene.is_gone
 
 
 @pytest.mark.parametrize("kind", CACHES)
@@ -200,7 +139,7 @@ def test_expired_answer_is_no_copy_of_a_poll_whose_record_has_expired(tmp_path):
 
 def test_schedule_that_always_comes_in_the_last_seconds_of_a_record_prunes(tmp_path):
     scene = Scene(tmp_path, CACHES[2], 60, 100, {})
-    scene.jitter = lambda: (scene.source.fetched + 40 - scene.clock().seconds - scene.interval) % 60
+    scene.jitter = lambda: (scene.source.fetched + 40 - scene.clock().wall - scene.interval) % 60
     assert_promise_is_kept(scene)
 
 
