@@ -141,7 +141,7 @@ class Ansible:
     def paste(self, run: Run, purpose: str) -> Run:
         """Give a shell the command that a run has printed on the line that starts with ``purpose``."""
         (line,) = [one for one in run.stdout.splitlines() if one.startswith(purpose)]
-        return Run(*self._run(["sh", "-c", line.partition(", run: ")[2]], self.environment))
+        return Run(*self._run([*self.prefix, "sh", "-c", line.partition(", run: ")[2]], self.environment))
 
     def task(self, module: str, *arguments: str, **options: Any) -> Run:
         """Run one module ad hoc on localhost. It may fail."""

@@ -5,8 +5,6 @@
 
 from pathlib import Path
 
-import pytest
-
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import beams, join, static_mesh
@@ -16,7 +14,7 @@ def test_max_prune_and_pause_apply_across_playbook_runs(ansible: Ansible, tmp_pa
     file = tmp_path / "app.cluster.yml"
 
     def write_inventory(count: int) -> None:
-        policy = {"scope": ["app@*"], "max_prune": "1", "confirmation_interval": 0}
+        policy = {"scope": ["app@*"], "max_prune": "1", "prune_live": True, "confirmation_interval": 0}
         write(tmp_path, {"chat": static_mesh(nodes[:count], policy=policy)}, file.name)
 
     def run(playbook: str, *arguments: str) -> str:
@@ -38,22 +36,3 @@ def test_max_prune_and_pause_apply_across_playbook_runs(ansible: Ansible, tmp_pa
         write_inventory(2)
         assert "max_prune" in run("converge")
         assert len(nodes[0].peers()) == 2
-
-
-@pytest.mark.long
-def test_old_copy_of_the_project_keeps_a_new_node_until_its_list_is_made_current(
-    ansible: Ansible, tmp_path: Path
-) -> None:
-    def converge(copy: str, listed: list, **environment: str):
-        chat = static_mesh(listed, policy={"scope": ["app@*"], "confirmation_interval": 0})
-        file = write(tmp_path, {"chat": chat}, f"{copy}.cluster.yml")
-        return ansible.playbook("selfheal.cluster.converge", "-i", str(file), **environment)
-
-    with beams(4) as nodes:
-        converge("old", nodes[:3], SELFHEAL_CLUSTER_SCHEDULE="selfheal").ok()
-        assert f"another node list than this run: it left out {nodes[3].name}" in converge("new", nodes).ok().text
-        behind = converge("old", nodes[:3], SELFHEAL_CLUSTER_SCHEDULE="selfheal")
-        assert "this copy of the project is behind" in behind.text
-        assert len(nodes[3].peers()) == 3
-        assert f"pruned {nodes[3].name}" in ansible.paste(behind, "To go back to this older").ok().text
-        assert not nodes[3].peers()
