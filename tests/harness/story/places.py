@@ -14,6 +14,7 @@ import threading
 from collections.abc import Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
+from unittest.mock import patch
 
 import yaml
 
@@ -37,7 +38,7 @@ from tests.harness.schedule.machine import Machine, machine
 from tests.harness.schedule.project import write_project
 from tests.harness.schedule.role import Service
 from tests.harness.ssh_machines import SshMachine
-from tests.harness.story.site import PAGE, TIMEOUT, Site
+from tests.harness.story.site import PAGE, TIMEOUT, Site, node_of
 
 _CONVERGE, _SCHEDULE, *_LATER = playbook_commands(PAGE)
 _WITH_TEST_EVENT = ("-e", "schedule_test_event=true")
@@ -59,10 +60,13 @@ tar -c -C "$2" --exclude __pycache__ galaxy.yml README.md COPYING meta playbooks
 
 
 class Place(ExitStack):
-    """A context in which the project runs. ``output`` has what its runs have printed."""
+    """A context in which the project runs. ``output`` has what its runs have printed.
+
+    ``has_hosts_file``: whether a person writes the inventory, so that a running node leaves only by name.
+    """
 
     is_loop = False
-    by = "schedule"
+    has_hosts_file = True
 
     def __init__(self, site: Site) -> None:
         super().__init__()
@@ -87,10 +91,12 @@ class Place(ExitStack):
     def pause(self, duration: str) -> None:
         raise NotImplementedError
 
+    def remove(self, host: SshMachine) -> None:
+        """Remove the node of an unlisted host by name."""
+        raise NotImplementedError
+
 
 class ByHand(Place):
-    by = "person"
-
     def set_up(self) -> None:
         self.controller = self._start_controller()
         method = "sudo" if isinstance(self.controller, Booted) else "su"
@@ -113,10 +119,11 @@ class ByHand(Place):
     def pause(self, duration: str) -> None:
         self.output.append(self.user.run(f"{_CONVERGE.replace('.converge', '.pause')} -e for={duration}"))
 
+    def remove(self, host: SshMachine) -> None:
+        self.output.append(self.user.run(f"{_CONVERGE} -e converge_remove={node_of(host)}"))
+
 
 class Cron(ByHand):
-    by = "schedule"
-
     def set_up(self) -> None:
         super().set_up()
         options = self.site.files["app.schedule.yml"]
@@ -131,7 +138,7 @@ class Cron(ByHand):
 
 
 class _Loop(ByHand):
-    is_loop, by = True, "schedule"
+    is_loop = True
 
     def set_up(self) -> None:
         super().set_up()
@@ -157,7 +164,7 @@ class SystemdLoop(_Loop):
 class _FromHome(ByHand):
     """A schedule after the README's installation, with no variable for paths or the user. The test starts no run."""
 
-    is_loop, by = True, "schedule"
+    is_loop = True
 
     def _install_in_home(self, python: str, checkout: object) -> None:
         """Follow the README. There is no package index here, so the environment gets this one's libraries."""
@@ -216,6 +223,7 @@ class DynamicLoop(_Loop):
     Closing ``running`` stops the loop.
     """
 
+    has_hosts_file = False
     _HOSTS = "/var/lib/hosts.json"
     _INTERVAL = 5
     _process: subprocess.Popen[str] | None = None
@@ -294,6 +302,9 @@ class Pod(Place):
     def pause(self, duration: str) -> None:
         self.output.append(self._run_by_hand("pause", "-e", f"for={duration}"))
 
+    def remove(self, host: SshMachine) -> None:
+        self.output.append(self._run_by_hand("converge", "-e", f"converge_remove={node_of(host)}"))
+
     def _run_by_hand(self, playbook: str, *more: str) -> str:
         arguments = (*_CONVERGE.split()[1:-1], "-e", "topology_memory=kubernetes://default", *more)
         return self._ansible.playbook(f"selfheal.cluster.{playbook}", *arguments).ok().output
@@ -339,7 +350,7 @@ class _Awx(Place):
 
 
 class AwxRole(_Awx):
-    """The README's variables and its cookie file, with what awx.rst adds for Vault, SSH and a pause."""
+    """The README's variables and its cookie file, with what awx.rst adds for Vault, SSH, a pause and removals."""
 
     _template = "selfheal"
 
@@ -352,7 +363,7 @@ class AwxRole(_Awx):
         variables["schedule_secrets"] |= self.options["schedule_secrets"]
         variables["schedule_inventories"] = self.options["schedule_awx_inventories"]
         variables["schedule_awx_credentials"] = self.options["schedule_awx_credentials"]
-        variables |= {"schedule_awx_host": self.awx.url, "schedule_awx_operations": ["pause"]}
+        variables |= {"schedule_awx_host": self.awx.url, "schedule_awx_operations": ["pause", "remove"]}
         play = {"hosts": "localhost", "gather_facts": False, "roles": ["selfheal.cluster.schedule"], "vars": variables}
         site.files["schedule.yml"] = yaml.safe_dump([play])
         (cookie_file,) = re.findall("driver_config: .*", files(readme)["app.cluster.yml"])
@@ -367,6 +378,11 @@ class AwxRole(_Awx):
         self._provide_state()
         self._install(schedule_test_event=True).ok()
         assert site.receiver.named("test")
+
+    def remove(self, host: SshMachine) -> None:
+        with patch.object(self.jobs, "launch_type", "manual"):
+            jobs = self.jobs.launch_workflow("selfheal remove", lambda preview: node_of(host) in preview.output)
+        self.output += [job.output for job in jobs]
 
     def _provide_state(self) -> None:
         """Leave out the README's namespace, and then follow the role's advice."""
@@ -423,6 +439,10 @@ class AwxSchedule(AwxRole):
             (job,) = self.jobs.launch("selfheal pause", extra_data={"for": duration})
         assert job.status == "successful", job.output
 
+    def remove(self, host: SshMachine) -> None:
+        with self._lock:
+            super().remove(host)
+
 
 class AwxScheduleWithKubernetes(AwxSchedule):
     """The README's own state, in a real API server."""
@@ -442,3 +462,8 @@ class AwxObjects(_Awx):
         create_listed_objects(self.awx, self.repository, self.options["schedule_awx_inventories"])
         vault = self.awx.add_credential("vault", "Vault", inputs={"vault_password": VAULT_PASSWORD})
         self.awx.one("job_templates")["credentials"] = [vault["id"], self.key["id"]]
+
+    def remove(self, host: SshMachine) -> None:
+        with patch.object(self.jobs, "launch_type", "manual"):
+            (job,) = self.jobs.launch(self._template, extra_data={"converge_remove": node_of(host)})
+        self.output.append(job.output)

@@ -62,6 +62,9 @@ def _operate(place: Place) -> None:
     assert site.receiver.wait_for("trouble_began")
 
     place.list_hosts(kept)
+    site.receiver.wait_for("prune_refused", node_of(web3))
+    assert members_on(web3) == [node_of(one) for one in site.machines if one is not web2]
+    place.remove(web3)
     wait_for_cluster(kept, "the retirement")
 
     site.rotate_cookie(kept)
@@ -122,6 +125,11 @@ class _Story:
 
         # The crashed host and a running one are retired.
         place.list_hosts([web1, web4, web5])
+        if place.has_hosts_file:
+            self._settle([web1, web3, web4, web5])
+            self._receiver.wait_for("prune_refused", node_of(web3))
+            assert node_of(web3) in members_on(web1)
+            place.remove(web3)
         self._settle([web1, web4, web5], (LEFT, web3), ("left", web3))
         self._check_verdict("whole 3/3")
         assert members_on(web3) == [node_of(web3)]
@@ -152,9 +160,9 @@ class _Story:
             code = "_".join(verdict.split()[:-1])
             wait_until(lambda: self._verdicts()[-1:] == [code], TIMEOUT, f"the loop's verdict {code}")
             self._place.output.append(self._place.run())
-        assert re.search(
-            rf"\bchatroom {verdict} ", " ".join(re.sub(r"\x1b\[[\d;]*m", "", self._place.output[-1]).split())
-        )
+        output = " ".join(re.sub(r"\x1b\[[\d;]*m", "", self._place.output[-1]).split())
+        is_brief = output == f"chatroom: {verdict.rpartition(' ')[0]}"  # a scheduled run without news
+        assert is_brief or re.search(rf"\bchatroom {verdict} ", output), output
 
     def _verdicts(self) -> list[str]:
         return [one["after"] for one in self._receiver.events if one["event"] == "verdict_changed"]
@@ -169,7 +177,7 @@ class _Story:
         receiver, names = self._receiver, [node_of(one) for one in hosts]
         assert sorted(receiver.running_members(names[:1])) == names
         removal = receiver.wait_for("left", node_of(retired))
-        assert (removal["by"], removal["members"]) == (self._place.by, names)
+        assert (removal["by"], removal["members"]) == ("person" if self._place.has_hosts_file else "schedule", names)
         assert "not_whole" in self._verdicts()
         assert not receiver.named("run_failed", "held", "came_back", "events_dropped")
         assert any(f"left {node_of(retired)}" in one["text"] for one in self._place.site.chat.posts)
