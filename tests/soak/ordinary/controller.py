@@ -37,6 +37,7 @@ from tests.soak.ordinary.journal import Journal
 from tests.soak.ordinary.recorder import Recorder
 from tests.soak.ordinary.replicas import Replicas
 from tests.soak.ordinary.settings import Settings
+from tests.soak.ordinary.sources import with_static_list
 from tests.soak.ordinary.webhook import prepare_playbook
 
 RUN_GAP = 3.0
@@ -90,7 +91,10 @@ class Controller:
 
 
 async def converge_by_hand(options: Mapping[str, Any], checkout: Path, journal: Journal, memory: Path) -> None:
-    """Run once from the user's checkout, and write the result to the journal as an entry of the kind ``hand``."""
+    """Run from the user's checkout, and write each result to the journal as an entry of the kind ``hand``.
+
+    If the schedule still lists a member of a table, a second run names that member, as the first one advises.
+    """
     own = {**options, "config": {**options["config"], "directory": str(checkout)}}
     process = multiprocessing.get_context("forkserver").Process(target=_run_by_hand, args=(own, journal, str(memory)))
     process.start()
@@ -100,9 +104,17 @@ async def converge_by_hand(options: Mapping[str, Any], checkout: Path, journal: 
 
 def _run_by_hand(options: Mapping[str, Any], journal: Journal, memory: str) -> None:
     enter(CONTROLLER)
-    topology = parse_topology(options)
-    state = open_state(topology, memory, _LOCK_TIMEOUT, converges=True)
-    journal.write("hand", result=converge(topology, False, _MAX_ROUNDS, False, state).values)
+
+    def run(**more: object) -> Mapping[str, Any]:
+        topology = parse_topology({**with_static_list(options), **more})
+        state = open_state(topology, memory, _LOCK_TIMEOUT, converges=True)
+        result = converge(topology, False, _MAX_ROUNDS, False, state).values
+        journal.write("hand", result=result)
+        return result
+
+    result = run()
+    if result["table"] and any("still lists the member" in one["detail"] for one in result["refusal_causes"]):
+        run(remove=result["removable"])
 
 
 def _run(options: Mapping[str, Any], settings: Settings, journal: Journal, memory: str, log: Path) -> None:
@@ -111,13 +123,13 @@ def _run(options: Mapping[str, Any], settings: Settings, journal: Journal, memor
     os.environ[SCHEDULE_VARIABLE] = "1"
     logging.basicConfig(filename=log, level=logging.DEBUG, format="%(asctime)s %(process)d %(message)s")
     logging.getLogger(run_loop.__module__.rsplit(".", 2)[0]).propagate = True  # the debug log of module_utils
-    topology, recorder = parse_topology(options), Recorder(journal)
+    topology, recorder = parse_topology(with_static_list(options)), Recorder(journal)
     journal.write("controller", running=True)
     if settings.hook:
         _run_playbook(options, settings, journal, memory, log)
         return
     if settings.controller == "scheduled":
-        _run_on_schedule(topology, memory, recorder)
+        _run_on_schedule(options, memory, recorder)
         return
     if settings.loops == 1:
         _run_loop(topology, settings, memory, recorder, id)
@@ -137,7 +149,7 @@ def _run_loop(topology: Topology, settings: Settings, memory: str, recorder: Rec
         logging.exception("the loop ended")
 
 
-def _run_on_schedule(topology: Topology, memory: str, recorder: Recorder) -> None:
+def _run_on_schedule(options: Mapping[str, Any], memory: str, recorder: Recorder) -> None:
     """Fork a process for each run, so that the runs share only the state directory."""
     signals: list[int] = []
     signal.signal(signal.SIGTERM, lambda number, _frame: signals.append(number))
@@ -145,7 +157,7 @@ def _run_on_schedule(topology: Topology, memory: str, recorder: Recorder) -> Non
         if not (child := os.fork()):
             signal.signal(signal.SIGTERM, signal.SIG_DFL)
             try:
-                _run_once(topology, memory, recorder)
+                _run_once(parse_topology(with_static_list(options)), memory, recorder)
             except BaseException:
                 traceback.print_exc()
                 os._exit(1)
@@ -162,11 +174,11 @@ def _run_once(topology: Topology, memory: str, recorder: Recorder) -> None:
 
 
 def _run_playbook(options: Mapping[str, Any], settings: Settings, journal: Journal, memory: str, log: Path) -> None:
-    command, environment = prepare_playbook(options, settings, Path(memory), journal.path)
     signals: list[int] = []
     signal.signal(signal.SIGTERM, lambda number, _frame: signals.append(number))
     with log.open("ab") as output:
         while not signals:
+            command, environment = prepare_playbook(with_static_list(options), settings, Path(memory), journal.path)
             subprocess.call(command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
             if settings.has_loop or signals:
                 return

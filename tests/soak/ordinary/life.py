@@ -175,7 +175,10 @@ class Life(ABC):
         for _round in range(_ROUNDS_BEHIND):
             await self.next_round()
             result = self.history.rounds[-1]["result"]
-            if result["verdict"] == "whole" or result["pruned"] or not result["overrides"]:
+            # A mesh has no step to refuse for a listed node that has stopped.
+            is_reported = "superseded" in {one["reason"] for one in result["refused"]}
+            is_reported |= not result["table"] and bool(result["missing"])
+            if result["verdict"] == "whole" or result["pruned"] or not is_reported:
                 self.report("old copy", f"the schedule's round is {result['verdict']}, and pruned {result['pruned']}")
         await self.settle()
         if not install:

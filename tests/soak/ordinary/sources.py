@@ -68,6 +68,15 @@ class ProjectListing:
             (copy / "new").replace(copy / "nodes.json")
 
 
+def with_static_list(options: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the options of one run. The strategy ``static`` gets the nodes that the project's file has now."""
+    if options["strategy"] != "static":
+        return options
+    config = {key: value for key, value in options["config"].items() if key != "argv"}
+    config["nodes"] = json.loads(Path(config.pop("directory"), "nodes.json").read_text())
+    return {**options, "config": config}
+
+
 class PodListing:
     """Writes a pod for each address. The API server runs without controllers, and ends with the soak's namespaces."""
 

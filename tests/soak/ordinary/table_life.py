@@ -33,6 +33,8 @@ class TableLife(Life):
         self._system, self._client = system, Client(system)
         self.can_resize = system.fewest_servers < system.most_servers
         self._hosts = iter(HOSTS)
+        if settings.source == "project":  # only a schedule with a written list does not undo a removal
+            self.options["strategy"] = "static"
         self._listed: list[Server] = []
 
     async def start_cluster(self) -> None:
