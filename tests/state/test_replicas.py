@@ -184,7 +184,7 @@ def test_connect_without_the_lock_brings_in_no_unlisted_peer(pods, relay, dead_h
         assert not pods.run("a", topology, 60)["changed"]
 
 
-def test_pods_disagree_about_a_live_source_only_if_their_queries_differ(pods, api, monkeypatch):
+def test_pods_disagree_about_a_live_source_only_if_their_queries_differ(pods, api):
     def select(selector):
         config = {"lookup": "pods", "selector": selector, "node_basename": BASENAME, "namespace": api.namespace}
         return mesh(nodes, {"strategy": "kubernetes", "config": {**config, **api.auth}})
@@ -204,10 +204,8 @@ def test_pods_disagree_about_a_live_source_only_if_their_queries_differ(pods, ap
         assert pods.run("new-a", fewer)["pruned"]
 
         pods.open("new-a", fewer).replicas.leave()
-        with monkeypatch.context() as installed:
-            installed.setenv("SELFHEAL_CLUSTER_HAS_TRIAL", "true")
-            assert pods.run("old-b", every)["memory"]["superseded"], "only the trial can make an old list current"
         assert pods.run("old-b", every)["verdict"] == "whole", "the return to the old selector is deliberate"
+        assert is_whole(nodes[:3])
 
 
 @pytest.mark.long

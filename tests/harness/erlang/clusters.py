@@ -4,9 +4,11 @@
 """Helpers that build topologies of real Erlang nodes, run the collection on them, and check the effect."""
 
 import asyncio
+import json
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
@@ -28,7 +30,7 @@ MODES: dict[str, dict[str, Any]] = {
 }
 """The kernel configurations under test, as options of :class:`Beam`."""
 NO_GUESTS = {"prune_live": True}
-"""A policy that also prunes a running node which no run has seen listed."""
+"""A policy that prunes a running node even if the list is written, or if no run has seen the node listed."""
 AT_ONCE = {"absent_for": 0, "prune_live": True}
 """A policy without the delay and without guests, so that only the other safeguards can prevent a wrong prune."""
 SLOW_TICKS = ("-kernel", "net_ticktime", "600")
@@ -77,14 +79,23 @@ def run_once(wanted: Topology, *, inspects: bool = False, memory: str = "false")
         return {"failed": True, "msg": str(error), **with_warnings(ModuleResult(error.result, error.warnings))}
 
 
+def generated_list(directory: Path, names: Sequence[str]) -> dict[str, Any]:
+    """Return the options of a command that lists these nodes. Unlike a static list, it can remove a running member."""
+    (directory / "nodes.json").write_text(json.dumps(list(names)))
+    return {"strategy": "command", "config": {"argv": ["cat", str(directory / "nodes.json")]}}
+
+
+def generated_topology(directory: Path, nodes: Sequence[Beam], **options: Any) -> Topology:
+    """Build the topology with a generated list, and without a delay unless the policy sets one."""
+    policy = {"absent_for": 0, **options.pop("policy", {})}
+    return topology([], nodes[0].port, policy, **generated_list(directory, [one.name for one in nodes]), **options)
+
+
 def heal_after_deleting(deleted: Sequence[Beam], nodes: Sequence[Beam], **options: Any) -> dict[str, Any]:
-    """Run ``membership`` for these nodes, with a new state that has seen the ``deleted`` nodes listed too."""
+    """Run ``membership`` with a generated list, and a new state that has seen the ``deleted`` nodes listed too."""
     with TemporaryDirectory() as memory:
-        before, after = (
-            topology([one.name for one in listed], nodes[0].port, **options) for listed in ([*nodes, *deleted], nodes)
-        )
-        run_once(before, inspects=True, memory=memory)
-        return run_once(after, memory=memory)
+        run_once(generated_topology(Path(memory), [*nodes, *deleted], **options), inspects=True, memory=memory)
+        return run_once(generated_topology(Path(memory), nodes, **options), memory=memory)
 
 
 def heal(

@@ -12,7 +12,7 @@ from typing import Any
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 
-from tests.harness.erlang.clusters import run_once, with_warnings
+from tests.harness.erlang.clusters import generated_list, run_once, with_warnings
 
 
 class FileCluster:
@@ -46,10 +46,13 @@ class FileCluster:
         return with_warnings(converge(parse_topology(self.topology(nodes, **options)), check, 5))
 
     def heal_after_deleting(self, nodes: list[str], **options: Any) -> dict[str, Any]:
-        """Heal these nodes, with a new state that has seen all nodes listed."""
+        """Heal these nodes from a generated list, with a new state that has seen all nodes listed."""
+        options["policy"] = {"absent_for": 0, **options.get("policy", {})}
         with TemporaryDirectory() as memory:
-            run_once(parse_topology(self.topology(**options)), inspects=True, memory=memory)
-            return run_once(parse_topology(self.topology(nodes, **options)), memory=memory)
+            for listed, inspects in ((self.names, True), (nodes, False)):
+                wanted = parse_topology(self.topology(**generated_list(Path(memory), listed), **options))
+                result = run_once(wanted, inspects=inspects, memory=memory)
+        return result
 
     def peers(self, name: str) -> set[str]:
         return set(os.listdir(self.directory / name))

@@ -210,7 +210,7 @@ def test_empty_source_is_doubted_before_anyone_is_told_to_stop_the_members(nodes
 def test_removed_or_restarted_node_is_not_a_former_member(nodes: list[Beam], tmp_path: Path) -> None:
     *staying, restarted, removed = nodes
     run(nodes, tmp_path)
-    assert run(nodes[:3], tmp_path)["pruned"]
+    assert run(nodes[:3], tmp_path, remove=[removed.name])["pruned"]
     restarted.restart()
     restarted.wait_ready()
     for policy in (HANDOVER, {}):
@@ -246,7 +246,7 @@ def test_run_with_a_wrong_cookie_keeps_no_node_from_being_pruned(nodes: list[Bea
     options = {"topology": "trial", "driver_config": {"cookie": "another-cookie"}}
     mistaken = topology([node.name for node in nodes], nodes[0].port, **options)
     assert "cookie" in run_once(mistaken, memory=str(tmp_path))["msg"]
-    assert [one["node"] for one in run(staying, tmp_path)["pruned"]] == [leaving.name]
+    assert [one["node"] for one in run(staying, tmp_path, policy=NO_GUESTS)["pruned"]] == [leaving.name]
 
 
 def test_former_member_that_has_joined_another_cluster_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
@@ -301,7 +301,7 @@ def test_handover_links_the_old_side_until_its_time_is_over(nodes: list[Beam], t
     wait_whole(nodes)
     assert lost_links(nodes) == {}
 
-    over = {"handover_for": 0.001, "max_prune": 2}
+    over = {"handover_for": 0.001, "max_prune": 2, **NO_GUESTS}
     assert {one["node"] for one in run(green, tmp_path, policy=over)["pruned"]} == {node.name for node in blue}
     assert not run(green, tmp_path, policy=over)["changed"]
     wait_whole(green)

@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With the default policy, a running node is removed only on good evidence, and repeated repairs are trouble."""
 
-import json
 from pathlib import Path
 
 import pytest
@@ -11,7 +10,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import BASENAME, beams, join, wait_whole
-from tests.harness.erlang.clusters import lost_links, topology
+from tests.harness.erlang.clusters import generated_list, lost_links, topology
 from tests.harness.simulation.runs import Clock, pruned, refusals
 from tests.harness.sources.inventory import InventoryScript
 from tests.harness.waiting import wait_until
@@ -47,8 +46,7 @@ class Project:
         return converge(wanted, False, 5, state=state).values
 
     def command(self, listed, **options):
-        (self._home / "nodes.json").write_text(json.dumps([node.name for node in listed]))
-        return self.run(strategy="command", config={"argv": ["cat", str(self._home / "nodes.json")]}, **options)
+        return self.run(**generated_list(self._home, [node.name for node in listed]), **options)
 
     def inventory(self, listed, **options):
         lines = (f"web{self._nodes.index(node) + 1} ansible_host={node.address}\n" for node in listed)
@@ -104,18 +102,22 @@ def test_member_that_restarts_and_rejoins_before_it_is_unlisted_is_no_guest(proj
     assert refusals(project.command(nodes[:3])) == {nodes[3].name: "not_yet"}
 
 
-def test_only_a_written_inventory_removes_a_running_member_at_once(project, nodes):
+def test_running_member_waits_for_a_delay_in_a_dynamic_inventory_and_for_its_name_in_a_written_one(project, nodes):
     assert guests(project.dynamic_inventory(nodes[:3])) == [nodes[3].name]
     project.dynamic_inventory(nodes)
     assert refusals(project.dynamic_inventory(nodes[:3])) == {nodes[3].name: "not_yet"}
     project.clock.advance(86400)  # the state of the other source claims the node
     project.inventory(nodes)
-    assert pruned(project.inventory(nodes[:3])) == [nodes[3].name]
+    for seconds in (100, 100, 100, 3600):
+        result = project.inventory(nodes[:3], seconds=seconds)
+        assert (result["verdict"], refusals(result)) == ("not_whole", {nodes[3].name: "prune_live"})
+    assert lost_links(nodes) == {}
+    assert pruned(project.inventory(nodes[:3], remove=result["removable"])) == [nodes[3].name]
 
 
 def test_inventory_name_protects_its_node_after_the_host_was_deleted(project, nodes):
     project.inventory(nodes)
-    result = project.inventory(nodes[:2], policy={"protect": ["web3"]})
+    result = project.inventory(nodes[:2], policy={"protect": ["web3"], "prune_live": True})
     assert (result["verdict"], pruned(result)) == ("whole", [nodes[3].name])
     wait_whole(nodes[:3])
 
@@ -123,11 +125,12 @@ def test_inventory_name_protects_its_node_after_the_host_was_deleted(project, no
 @pytest.mark.parametrize("remedy", ["name", "full name"])
 def test_unknown_name_in_protect_keeps_a_running_member(project, nodes, remedy):
     project.inventory(nodes)
-    result = project.inventory(nodes[:3], policy={"protect": ["web9"]})
+    result = project.inventory(nodes[:3], policy={"protect": ["web9"], "prune_live": True})
     assert refusals(result) == {nodes[3].name: "unplaced"}
     assert "web9" in result["refusal_causes"][0]["detail"]
     named = {"remove": [nodes[3].name], "policy": {"protect": ["web9"]}}
-    options = named if remedy == "name" else {"policy": {"protect": [f"{BASENAME}@web9", "10.9.9.9"]}}
+    corrected = {"policy": {"protect": [f"{BASENAME}@web9", "10.9.9.9"], "prune_live": True}}
+    options = named if remedy == "name" else corrected
     assert pruned(project.inventory(nodes[:3], **options)) == [nodes[3].name]
 
 

@@ -8,7 +8,7 @@ import pytest
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
-from tests.harness.simulation.runs import pruned
+from tests.harness.simulation.runs import pruned, refusals
 
 pytestmark = pytest.mark.long
 
@@ -67,9 +67,17 @@ def test_old_list_keeps_the_new_nodes_until_the_printed_command_is_run(mine, nod
     assert "To remove" not in mine.run(old).stdout
 
 
-def test_node_that_this_state_saw_listed_is_pruned_beside_the_guests(mine, nodes):
+@pytest.mark.parametrize("restarts", [False, True])
+def test_node_that_this_state_saw_listed_is_no_guest_and_leaves_by_the_printed_command(mine, nodes, restarts):
     deleted, *staying = nodes
-    assert pruned(result(mine.run(nodes[1:3]))) == [deleted.name]
+    if restarts:
+        deleted.restart()
+        deleted.wait_ready()
+        join(nodes)
+    run = mine.run(nodes[1:3])
+    assert (result(run)["verdict"], refusals(result(run))) == ("not_whole", {deleted.name: "prune_live"})
+    assert (is_whole(nodes), lost_links(nodes)) == (True, {})
+    mine.ansible.paste(run, f"To remove {deleted.name}").ok()
     assert (deleted.peers(), is_whole(staying)) == (frozenset(), True)
 
 
@@ -90,12 +98,3 @@ def test_command_has_the_override_if_the_policy_forbids_to_prune_running_nodes(m
     *staying, last = nodes
     mine.ansible.paste(mine.run(nodes[:3], prune_live=False), f"To remove {last.name}").ok()
     assert (last.peers(), is_whole(staying)) == (frozenset(), True)
-
-
-def test_node_that_was_restarted_since_this_state_saw_it_listed_is_pruned(mine, nodes):
-    deleted, *staying = nodes
-    deleted.restart()
-    deleted.wait_ready()
-    join(nodes)
-    assert pruned(result(mine.run(nodes[1:3]))) == [deleted.name]
-    assert (deleted.peers(), is_whole(staying)) == (frozenset(), True)

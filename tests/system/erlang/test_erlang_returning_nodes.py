@@ -8,12 +8,26 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop import
 from ansible_collections.selfheal.cluster.plugins.module_utils._loop.timing import LoopTiming
 
 from tests.harness.erlang.beam import beams, join, wait_whole
-from tests.harness.erlang.clusters import MODES, NO_GUESTS, keep_reconnecting, lost_links, topology
+from tests.harness.erlang.clusters import (
+    MODES,
+    NO_GUESTS,
+    generated_topology,
+    heal,
+    keep_reconnecting,
+    lost_links,
+    run_once,
+    topology,
+)
 from tests.harness.firewall import dropping
 from tests.harness.simulation.runs import refusals
-from tests.system.erlang.test_erlang_deploys import run
 
 pytestmark = pytest.mark.long
+
+
+def run(nodes, memory, inspects=False, **options):
+    result = run_once(generated_topology(memory, nodes, **options), memory=str(memory), inspects=inspects)
+    assert (result.get("msg"), result["memory"]["holds"]) == (None, [])
+    return result
 
 
 def events(result, node):
@@ -34,7 +48,7 @@ def nodes(tmp_path):
 def test_loop_disconnects_the_node_once_and_names_the_remedies(mode):
     with beams(4, **MODES[mode]) as nodes:
         *staying, stray = nodes
-        run(nodes, "false")
+        heal(nodes)
         keep_reconnecting(stray, staying[0])
         emitted = []
         wanted = topology([node.name for node in staying], stray.port, NO_GUESTS)
@@ -75,10 +89,7 @@ def test_node_is_disconnected_once_more_after_a_restart_or_a_decision(nodes, tmp
         stray.restart()
         stray.wait_ready()
         join(nodes)
-    policy, named = (
-        {"fence": cause == "fence", **(NO_GUESTS if cause == "restart" else {})},
-        {"remove": [stray.name]} if cause == "name" else {},
-    )
+    policy, named = {"fence": cause == "fence"}, {"remove": [stray.name]} if cause == "name" else {}
     result = run(staying, tmp_path, policy=policy, **named)
     assert (result["verdict"], events(result, stray)) == ("whole", ["came_back"])
 

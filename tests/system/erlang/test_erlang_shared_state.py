@@ -166,7 +166,7 @@ def test_outage_of_one_cluster_is_not_hidden_by_the_other(sides, run, tmp_path, 
     assert result["verdict"] == "no_node_answers"
 
 
-def test_change_in_dns_puts_no_copy_behind_that_also_has_a_static_source(sides, run):
+def test_change_in_dns_causes_no_warning_in_copies_that_also_have_a_static_source(sides, run):
     fixed, first, second = sides
     listed, static = [], {"strategy": "static", "config": {"nodes": [node.name for node in fixed]}}
     with faulty_nameserver(records({"A": listed})) as server:

@@ -10,6 +10,7 @@ import pytest
 
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import beams, is_whole, join, static_mesh
+from tests.harness.erlang.clusters import generated_list
 
 pytestmark = pytest.mark.long
 STATUS, CONVERGE, CHECK = "selfheal.cluster.status", "selfheal.cluster.converge", "selfheal.cluster.check"
@@ -57,9 +58,9 @@ def test_commands_that_pause_and_status_print_resume_and_heal_the_cluster(ansibl
 
 def test_delay_before_a_prune_names_the_variable_that_ends_it(ansible):
     def converge(listed, *options):
-        file = write(
-            ansible.home, {"chat": static_mesh(listed, policy={"absent_for": "10m", "scope": ["*"]})}, discover=False
-        )
+        source = generated_list(ansible.home, [node.name for node in listed])
+        chat = static_mesh(listed, **source, policy={"absent_for": "10m", "scope": ["*"]})
+        file = write(ansible.home, {"chat": chat}, discover=False)
         return ansible.playbook(CONVERGE, "-i", str(file), *options).ok().stdout
 
     with beams(3) as nodes:

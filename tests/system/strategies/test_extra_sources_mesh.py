@@ -151,13 +151,14 @@ def test_adding_a_source_keeps_a_pause(ansible, tmp_path, zone, web, workers, pl
 
 
 @pytest.mark.long
-def test_copy_without_the_new_source_removes_none_of_its_nodes(ansible, tmp_path, zone, web):
+def test_schedule_without_the_new_source_removes_none_of_its_nodes(ansible, tmp_path, zone, web):
     zone.set_addresses(WEB, addresses(web[:2]))
     zone.set_addresses(WORKER, addresses(web[2:]))
     old = write(tmp_path, {"chat": options(zone, web)}, "old.cluster.yml")
     new = write(tmp_path, {"chat": options(zone, web, dns(zone, WORKER, node_basename="web"))})
-    for file in (old, new, old):
-        result = ansible.playbook("selfheal.cluster.converge", "-i", str(file)).of("chat", MEMBERSHIP)
+    for file, schedule in ((old, "selfheal"), (new, ""), (old, "selfheal")):
+        done = ansible.playbook("selfheal.cluster.converge", "-i", str(file), SELFHEAL_CLUSTER_SCHEDULE=schedule)
+    result = done.of("chat", MEMBERSHIP)
     assert [one["reason"] for one in result["refused"]] == ["superseded"]
     assert is_whole(web)
 
