@@ -15,8 +15,8 @@ from .._model.errors import OptionError, RoundAborted
 from .._model.nodes import Discovery
 from .._model.options import Source, Topology
 from .._model.results import ModuleResult, TimedEvent
+from .._reconcile.job import WorkLeft
 from .._reconcile.reconciler import Reconciler
-from .._reconcile.round import WorkLeft
 from .._reconcile.runs import check_max_rounds, run_reconciler
 from .._reconcile.source_reader import recovery_listener
 from .._results.events import Emit

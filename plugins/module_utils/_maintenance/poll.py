@@ -15,9 +15,9 @@ from .._model.nodes import FAILED, NOT_READY, READY, Discovery, pod_of_node
 from .._model.observation import Observation, without_other_applications
 from .._model.policy import Policy
 from .._model.readiness import ReplicationState
-from .._reconcile.cluster_reading import read_cluster
 from .._reconcile.debug_log import log_observation
-from .._reconcile.stored_facts import with_stored_facts
+from .._reconcile.facts import with_stored_facts
+from .._reconcile.observe import read_cluster
 from .._rules.stopping import StopRules
 from .._state.rules.readings import Stage
 from .._state.storage.records import MaintenanceRecord

@@ -18,7 +18,7 @@ from .._model.plan import PRUNE, Action, Plan
 from .._model.policy import Policy
 from .._planner.plan import plan
 from .._reconcile.executor import PlanExecutor
-from .._reconcile.gates import read_gates
+from .._reconcile.facts import read_gates
 from .._reconcile.paths import find_broken_paths
 from .._results.record import RunRecord
 from .._state.safeguards.pause import PauseSwitch

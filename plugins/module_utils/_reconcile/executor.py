@@ -4,12 +4,11 @@
 """Executes a plan's actions through the driver, one stage (batch of actions) at a time."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_duration
 from .._io.request_guard import RequestBlockedError, guard_requests
-from .._model.errors import ClusterError
 from .._model.findings import Code, Finding
 from .._model.nodes import Discovery, Node
 from .._model.observation import Observation
@@ -19,10 +18,10 @@ from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 from .connect_history import ConnectHistory
 from .debug_log import log_outcome
-from .gates import read_gates
 from .harm_watch import HarmWatch
-
-type Outcomes = Mapping[Action, Outcome]
+from .outcomes import Outcomes, pending_nodes
+lazy from .kinds.mesh import Mesh
+lazy from .kinds.table import Table
 
 
 class PlanExecutor:
@@ -31,38 +30,10 @@ class PlanExecutor:
     def __init__(self, driver: Driver, state: TopologyState) -> None:
         self._driver = driver
         self._state = state
+        self.kind = Table(driver, state) if driver.rules.keeps_table else Mesh(driver, state)
         self.harm = HarmWatch(driver, state)
         self.connects = ConnectHistory()
         self.has_postponed_step = False
-
-    async def settle_pending_change(
-        self, discovery: Discovery, observation: Observation, record: RunRecord, check_mode: bool
-    ) -> bool:
-        """Have the driver end an earlier change with an unknown outcome. Return True if the cluster was written to."""
-        state = self._state
-        called = state.table.called_member
-        if not called or not self._driver.rules.may_settle_change(called, observation):
-            return False
-        if not read_gates(state, self._driver.rules, discovery, observation, {}, ()).may_settle_pending_change:
-            return False
-        if check_mode:
-            state.table.clear_pending_change()
-            record.add_finding(
-                Finding("an earlier change has an unknown outcome, which a real run settles first", Code.STEP_UNKNOWN)
-            )
-            return False
-        try:
-            with guard_requests(state.lock.check_still_held):
-                await self._driver.settle_change(called)
-        except (ClusterError, RequestBlockedError) as error:
-            record.add_finding(
-                Finding(f"an earlier change with an unknown outcome could not be settled: {error}", Code.STEP_UNKNOWN)
-            )
-            return False
-        state.table.clear_pending_change()
-        settled = "an earlier change had an unknown outcome. It is settled, and can have no further effect"
-        record.add_finding(Finding(settled, Code.STEP_UNKNOWN))
-        return True
 
     async def apply_plan(
         self, plan: Plan, desired: Sequence[Node], record: RunRecord, observe: Callable[[], Awaitable[Observation]]
@@ -122,15 +93,7 @@ class PlanExecutor:
             cause = f"another run has just pruned {', '.join(sorted(others))}, so this run makes a new plan"
             record.add_finding(Finding(cause, Code.STEP_CANCELLED))
             return False
-        if not self._driver.rules.keeps_table:
-            return not (state.store.is_out_of_reach and (leaving or self._driver.rules.comes_back))
-        state.table.store_pending_change(stage[0].kind, stage[0].node, str(stage[0].observer))
-        if state.store.is_out_of_reach or (leaving and not state.location):
-            # A change that gets no response may still happen, and the next run would not know of it.
-            state.table.clear_pending_change()
-            state.prune_budget.release_reserved_prunes(leaving)
-            return False
-        return True
+        return self.kind.begin_stage(stage)
 
     async def _perform_stage(
         self, stage: Stage, desired: Sequence[Node], record: RunRecord, all_outcomes: dict[Action, Outcome]
@@ -185,40 +148,14 @@ class PlanExecutor:
         self._state.prune_budget.release_reserved_prunes({action.node for action in prunes} - removed)
         if removed and discovery:
             self._state.copies.record_removals(removed, discovery, before)
-        if prunes and self._driver.rules.is_mesh:
-            stayed = {action.node for action, outcome in prunes.items() if not was_performed(outcome)}
-            self._state.evictions.record({action.node for action in prunes} - stayed, before)
         connected = {
             action.node
             for action, outcome in outcomes.items()
             if action.kind == CONNECT and (action.rejoin or isinstance(outcome, Done))
         }
         self.connects.record(connected, before, {action.node for action in outcomes if action.rejoin})
-        if self._driver.rules.keeps_table and outcomes and not pending_nodes(outcomes):
-            self._state.table.clear_pending_change()
+        self.kind.end_stage(outcomes, before)
 
 
 def _was_started(outcome: Outcome | None) -> bool:
     return outcome is not None and not (isinstance(outcome, Pending) and outcome.is_postponed)
-
-
-def pruned_nodes(outcomes: Outcomes) -> frozenset[str]:
-    return frozenset(
-        action.node for action, outcome in outcomes.items() if action.kind == PRUNE and isinstance(outcome, Done)
-    )
-
-
-def failed_nodes(outcomes: Outcomes) -> frozenset[str]:
-    """Return the nodes whose action failed and will not be retried in this run.
-
-    A node whose rejoin (a disconnect followed by a connect) failed is not included. It may now be outside the cluster,
-    so the run tries again.
-    """
-    return frozenset(
-        action.node for action, outcome in outcomes.items() if isinstance(outcome, Failed) and not action.rejoin
-    )
-
-
-def pending_nodes(outcomes: Outcomes) -> frozenset[str]:
-    """Return the nodes whose action is still in progress or has an unknown outcome."""
-    return frozenset(action.node for action, outcome in outcomes.items() if isinstance(outcome, (Pending, Unknown)))

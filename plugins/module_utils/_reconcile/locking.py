@@ -15,6 +15,7 @@ from .._model.plan import CONNECT, Plan
 from .._results.record import RunRecord
 from .._state.storage.backend import StateError
 from .._state.topology_state import TopologyState
+from .job import Job
 
 _STEP = 0.25
 """Seconds after which a waiting loop checks whether the holder has stalled."""
@@ -31,8 +32,14 @@ class Access(Enum):
     ALL = auto()
 
 
-async def acquire_lock(state: TopologyState, driver: Driver, record: RunRecord, is_loop: bool) -> Access:
+async def acquire_lock(job: Job) -> Access:
     """Wait up to ``lock_timeout`` for the lock. If another run keeps it, ``record.lock_holder`` names that run."""
+    access = await _wait_for_lock(job.state, job.driver, job.record, job.changed is not None)
+    job.state.check_lasts_if_required(job.record.abort_message_suffix)  # the state may just have become unreachable
+    return access
+
+
+async def _wait_for_lock(state: TopologyState, driver: Driver, record: RunRecord, is_loop: bool) -> Access:
     lock, now = state.lock, asyncio.get_running_loop().time
     may_bypass = is_loop and driver.rules.is_mesh and CONNECT in driver.rules.by_link
     holder: str | None = None
@@ -57,6 +64,7 @@ async def acquire_lock(state: TopologyState, driver: Driver, record: RunRecord, 
     state.store.update(lambda _state: None)  # loads what was stored while the cluster was read, such as a pause
     state.pause.read_other_states_again()
     if has_waited or lock.was_contended:
+        log.debug("another run may have changed the cluster, so it is read again under the lock")
         record.lock_holder = None
         return Access.READ_AGAIN
     return Access.PLAIN_CONNECTS if holder else Access.ALL

@@ -25,9 +25,9 @@ from .._state.storage.clock import iso_time
 from .._state.topology_state import TopologyState
 from .announcer import Announcer
 from .executor import PlanExecutor
+from .job import Job, LastSeen, PollSource, RunMode, WorkLeft
 from .named_members import NamedMembers
-from .round import Round, RunMode, WorkLeft
-from .round_inputs import Context, LastSeen, PollSource
+from .round import Round
 
 log = logging.getLogger(__name__)
 
@@ -55,20 +55,17 @@ class Reconciler:
         self._state = state = state or TopologyState(topology)
         self.schedule, self.events, self.replicas = state.schedule, state.events, state.replicas
         self._announcer = Announcer(state, topology.policy)
-        named = NamedMembers(topology.policy.remove or (), state)
-        self._context = Context(topology, poll, driver, state, PlanExecutor(driver, state), named, LastSeen())
-
-    @property
-    def driver(self) -> Driver:
-        return self._context.driver
+        self._topology, self._poll, self._last = topology, poll, LastSeen()
+        self._named = NamedMembers(topology.policy.remove or (), state)
+        self.driver, self._executor = driver, PlanExecutor(driver, state)
 
     @property
     def listed(self) -> frozenset[str]:
-        return self._context.last.listed
+        return self._last.listed
 
     @property
     def members(self) -> frozenset[str]:
-        observation, known = self._context.last.observation, self._state.table.source_names_by_member_id
+        observation, known = self._last.observation, self._state.table.source_names_by_member_id
         # Beside a silent member, a node does not get its other links by itself, so its listing has to start a round.
         views = observation.views if observation.silent_members else {}
         partly_linked = {name for name, view in views.items() if views.keys() - view.peers - {name}}
@@ -76,18 +73,18 @@ class Reconciler:
 
     def times_seen(self, name: str) -> int:
         """Return in how many observations the node was a member."""
-        return self._context.last.times_seen[name]
+        return self._last.times_seen[name]
 
     async def replace_driver(self, driver: Driver) -> None:
         """Close the current driver, and use another one from the next run on."""
         old = self.driver
-        self._context = self._context._replace(driver=driver, executor=PlanExecutor(driver, self._state))
+        self.driver, self._executor = driver, PlanExecutor(driver, self._state)
         await old.close()
 
     async def inspect(self) -> None:
         self._start_run(RunMode.INSPECT)
         try:
-            await Round(self._context, self.record, RunMode.INSPECT, WorkLeft(), None).run()
+            await self._run_round(RunMode.INSPECT, WorkLeft(), None)
             await self._record_ok_to_stop()
         finally:
             self.record.extras.past_changes = self._state.run_log.read_recent_changes()
@@ -126,7 +123,7 @@ class Reconciler:
                 self.record.add_finding(Finding(text, Code.STEP_DID_HARM))
             raise
         else:
-            self._context.executor.connects.end_run(self.record.nodes_with_pending_actions, interval)
+            self._executor.connects.end_run(self.record.nodes_with_pending_actions, interval)
             try:
                 self._check_outcome(check_mode)
             except ClusterError as error:
@@ -156,8 +153,8 @@ class Reconciler:
         """Raise RoundAborted if the rounds have ended with a result that fails the run."""
         if self.record.harm:
             raise RoundAborted("; ".join(self.record.harm))
-        self._context.named_members.fail_if_one_stays(self.record, check_mode)
-        must_reach_all = self._context.topology.policy.on_unreachable == "fail"
+        self._named.fail_if_one_stays(self.record, check_mode)
+        must_reach_all = self._topology.policy.on_unreachable == "fail"
         if must_reach_all and self.record.has_unreachable_desired_node(READY):
             self.record.abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
 
@@ -166,13 +163,13 @@ class Reconciler:
         self.driver.start_run()
         self._announcer.start_run()
         self.record.describe_overdue = self._announcer.describe_overdue
-        self._context.executor.harm.start_run(mode is not RunMode.APPLY)
+        self._executor.harm.start_run(mode is not RunMode.APPLY)
         self._state.recorder.run = replace(self._state.recorder.run, is_read_only=is_read_only)
         self._state.copies.is_read_only = mode is not RunMode.APPLY
 
     async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: asyncio.Event | None) -> WorkLeft:
         left = WorkLeft(joins_first=mode is RunMode.APPLY)
-        executor = self._context.executor
+        executor = self._executor
         # A node that comes up during the last round gets one more.
         for number in range(1, max_rounds + 2):
             log.debug("round %d of at most %d", number, max_rounds)
@@ -181,7 +178,7 @@ class Reconciler:
             if number >= max_rounds:
                 left = left._replace(joins_first=False)
             try:
-                left = await Round(self._context, self.record, mode, left, changed).run()
+                left = await self._run_round(mode, left, changed)
             finally:
                 self._state.lock.release()
             is_idle = not (changed and changed.is_set())
@@ -191,13 +188,22 @@ class Reconciler:
                 break
         return left
 
+    async def _run_round(self, mode: RunMode, left: WorkLeft, changed: asyncio.Event | None) -> WorkLeft:
+        """Make a round, and each further one that it asks for to get a fresh look."""
+        executor = self._executor
+        shared = self._topology, self._poll, self.driver, self._state, executor.harm, executor.connects, self._last
+        job = Job(*shared, self.record, mode, changed)
+        while (left := await Round(job, executor, self._named, left).run()).needs_fresh_look:
+            log.debug("the round is repeated, because the cluster may have changed since it was read")
+        return left
+
     async def _record_ok_to_stop(self) -> None:
         """Record whether each observed member can be stopped safely."""
         discovery, observation, records = self.record.discovery, self.record.observation, self._state.maintenance
         if not discovery:
             return
         readiness = await self.driver.read_readiness(observation)
-        policy, table = self._context.topology.policy.with_resolved_scope(discovery), observation.member_table
+        policy, table = self._topology.policy.with_resolved_scope(discovery), observation.member_table
         pending = self._state.table.pending_change(self.driver.rules.request_check(observation))
         described = records.describe_members(table, discovery.nodes)
         rules = StopRules(discovery.names, observation, readiness, policy, described, pending)
@@ -216,7 +222,7 @@ class Reconciler:
         )
         about_state = self._state.pop_findings()
         self.state_problems = [one.reason for one in about_state]
-        ignored = findings_with_code(Code.OPTION_IGNORED, *self._context.topology.warnings)
+        ignored = findings_with_code(Code.OPTION_IGNORED, *self._topology.warnings)
         for finding in (*ignored, *about_state, *self.schedule.describe_trouble()):
             self.record.add_finding(finding)
         if log.isEnabledFor(logging.DEBUG):

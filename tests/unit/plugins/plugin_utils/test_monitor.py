@@ -20,8 +20,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.request_guard import check_request_allowed
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ApiError
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import execute_command
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job import WorkLeft
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.round import WorkLeft
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor import (
     conditions,
@@ -297,7 +297,7 @@ def test_round_that_polls_its_source_many_times_does_not_hang(files, clock, monk
             clock.now += 60
             reporter.cancel_if_hung()
             failures.extend(files.read_failures().values())
-            await self._context.poll(attempt, 0.0)
+            await self._poll(attempt, 0.0)
         return WorkLeft()
 
     monkeypatch.setattr(Reconciler, "converge", confirm_twenty_times)

@@ -17,9 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import compare_member_lists
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.round_inputs import (
-    has_cluster_settled,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job import Draft
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 
@@ -94,7 +92,7 @@ def test_nodes_that_share_mnesia_may_be_connected_but_not_made_to_leave_and_rejo
     assert refused(planned) == [("connect", name(2), "other_membership")]
     assert not planned.connects
     # The run still waits, because the mesh may be about to complete itself.
-    assert not has_cluster_settled(planned)
+    assert not Draft(None, None, False, (), plan=planned).has_settled
 
 
 def test_fully_connected_nodes_are_not_converged_if_rabbitmq_manages_their_membership() -> None:

@@ -21,12 +21,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Pending, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.executor import (
-    PlanExecutor,
-    failed_nodes,
-    pruned_nodes,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.gates import read_gates
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.executor import PlanExecutor
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_gates
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job import RunMode
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.outcomes import failed_nodes, pruned_nodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_results import (
     membership_result,
@@ -419,10 +417,9 @@ def test_pending_change_is_settled_only_if_the_rules_and_the_gates_allow_it(
         state.table.store_pending_change(PRUNE, "p", "frozen" if case == "frozen" else "a")
     if case == "paused":
         state.pause.set_or_clear_pause(Pause(state.store.clock().wall + 60))
-    assert (
-        virtual_time.run(stages.executor.settle_pending_change(*inputs, stages.record, case == "check mode"))
-        is is_settled
-    )
+    job = Mock(record=stages.record, mode=RunMode.CHECK if case == "check mode" else RunMode.APPLY)
+    draft = Mock(discovery=inputs[0], observation=inputs[1])
+    assert virtual_time.run(stages.executor.kind.end_earlier_step(job, draft, False)) is is_settled
     assert (stages.settle_change.called, state.table.has_pending_change) == (
         is_called,
         case not in ("settled", "no change", "check mode"),  # check mode has its own copy of the state

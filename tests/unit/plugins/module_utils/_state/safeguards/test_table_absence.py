@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.stored_facts import read_absence_evidence
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_absence_evidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from tests.harness.planner import plan

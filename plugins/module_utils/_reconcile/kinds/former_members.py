@@ -5,12 +5,12 @@
 
 from collections.abc import Iterator, Sequence, Set
 
-from .._model.findings import Code, Finding
-from .._model.nodes import COMPLETE, Discovery, Node
-from .._model.observation import Observation
-from .._model.policy import Policy
-from .._planner.prune import undesired_members
-from .._state.topology_state import TopologyState
+from ..._model.findings import Code, Finding
+from ..._model.nodes import COMPLETE, Discovery, Node
+from ..._model.observation import Observation
+from ..._model.policy import Policy
+from ..._planner.prune import undesired_members
+from ..._state.topology_state import TopologyState
 
 _RUN_APART = (
     "these former members still run, but are neither listed nor linked to the listed nodes, so each side has its own "

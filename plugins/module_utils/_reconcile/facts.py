@@ -1,21 +1,57 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads what earlier runs have stored about the nodes, for every decision that is based on an observation."""
+"""Reads what earlier runs have stored about the topology and its nodes, for the planner."""
 
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from .._io.awx_job import current_awx_job
+from .._model.harm import BrokenPath
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence
-from .._state.rules.cluster import with_known_fork
+from .._planner.gates import ChangeBlockers
+from .._rules.base import Rules
+from .._state.rules.cluster import describe_mismatch, with_known_fork
 from .._state.rules.nodes import find_once_listed, find_only_generated, find_pods, find_successors
 from .._state.safeguards.maintenance import is_abandoned
 from .._state.storage.clock import format_utc
 from .._state.topology_state import TopologyState
 
 _ABANDONED = "A rolling restart has stopped here. Repair the member, and run rolling again. It stays, because"
+
+
+def read_gates(
+    state: TopologyState,
+    rules: Rules,
+    discovery: Discovery,
+    observation: Observation,
+    recent_connects: Mapping[str, int],
+    broken_paths: Sequence[BrokenPath],
+) -> ChangeBlockers:
+    """Return all conditions that block a change now. A caller that is exempt from one must replace it by name."""
+    maintenance = state.maintenance.describe_members(observation.member_table)
+    (dispute, disputed), withheld = state.replicas.find_disagreement(), state.copies.find_removed(discovery)
+    if not rules.is_mesh:
+        withheld.update(dict.fromkeys(disputed, dispute))
+    elif withheld:  # a node that is back must not stay with only some of its links
+        linked = frozenset().union(*(peers for name, peers in observation.peer_lists.items() if name not in withheld))
+        withheld = {name: why for name, why in withheld.items() if name not in linked}
+    return ChangeBlockers(
+        paused=state.pause.pause_message(),
+        pending_change=state.table.pending_change(rules.request_check(observation)),
+        recent_connects=recent_connects,
+        new_cluster=describe_mismatch(state.store.state, state.recorder.run.policy, observation.member_table),
+        maintenance=maintenance,
+        table_maintenance=min(maintenance.values(), default=None) if rules.keeps_table else None,
+        out_of_reach=state.store.problem if state.store.is_out_of_reach else None,
+        is_mesh=rules.is_mesh,
+        holds=state.holds.statuses(),
+        broken_paths=broken_paths,
+        dispute=dispute,
+        withheld=withheld,
+    )
 
 
 def read_absence_evidence(state: TopologyState, discovery: Discovery, observation: Observation) -> AbsenceEvidence:
