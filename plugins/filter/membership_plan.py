@@ -23,7 +23,7 @@ from ..module_utils._model.options import DriverOptions
 from ..module_utils._model.plan import KEEP, Plan
 from ..module_utils._model.policy import Policy
 from ..module_utils._planner.gates import NO_STORED_STATE
-from ..module_utils._planner.plan import plan
+from ..module_utils._planner.plan import StoredFacts, plan
 from ..module_utils._results.discovery_data import discovery_from_result
 from ..module_utils._results.islands import find_islands
 from ..module_utils._rules.declared import UserDeclaredClusterBehaviour, rules_from_facts_option
@@ -69,7 +69,7 @@ def membership_plan(
         rules = rules_from_facts_option(UserDeclaredClusterBehaviour(**declared))
         earlier = _simulate_earlier_polls(discovery, checked_policy, confirmed)
         return _plan_as_dict(
-            plan(discovery, observation, checked_policy, rules, earlier, gates=NO_STORED_STATE), observation
+            plan(discovery, observation, checked_policy, rules, StoredFacts(NO_STORED_STATE), earlier), observation
         )
     except ClusterError as error:
         problem = f"topology {topology!r}: {error}"

@@ -34,4 +34,5 @@ def plan(
     """
     members = observation.members
     absence = replace(absence or AbsenceEvidence(), once_listed=members - guests, only_generated=members - written)
-    return planner.plan(discovery, observation, policy, rules, earlier, recently_pruned, absence, gates=gates)
+    facts = planner.StoredFacts(gates, absence, recently_pruned)
+    return planner.plan(discovery, observation, policy, rules, facts, earlier)

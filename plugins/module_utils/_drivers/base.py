@@ -9,7 +9,7 @@ members leave, and the driver's rules decide how and in what order. Each round u
     driver = create_driver(topology)
     try:
         observation = await driver.observe(nodes, in_scope)
-        for stage in plan(discovery, observation, policy, driver.rules, gates=gates).stages:
+        for stage in plan(discovery, observation, policy, driver.rules, facts).stages:
             await driver.perform(stage, nodes, outcomes.__setitem__)
         observation = await driver.settle(nodes, in_scope, done)
     finally:

@@ -16,7 +16,7 @@ from .._model.observation import Observation
 from .._model.outcomes import Done
 from .._model.plan import PRUNE, Action, Plan
 from .._model.policy import Policy
-from .._planner.plan import plan
+from .._planner.plan import StoredFacts, plan
 from .._reconcile.executor import PlanExecutor
 from .._reconcile.facts import read_gates
 from .._reconcile.paths import find_broken_paths
@@ -114,7 +114,7 @@ class Reconnector:
         rules, connects = self._driver.rules, self._executor.connects.count_recent(observation)
         gates = read_gates(self._state, rules, discovery, observation, {} if rules.keeps_table else connects, broken)
         # The member's own maintenance would block its return.
-        planned = plan(discovery, observation, self._policy, rules, gates=replace(gates, table_maintenance=None))
+        planned = plan(discovery, observation, self._policy, rules, StoredFacts(replace(gates, table_maintenance=None)))
         return [action for action in planned.actions if PRUNE not in (action.kind, action.refused)]
 
 

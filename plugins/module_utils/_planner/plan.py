@@ -4,6 +4,7 @@
 """The planner: a pure function from the desired and the observed membership to a plan. It uses no I/O and no clock."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from .._model.findings import Refusal
 from .._model.nodes import COMPLETE, FAILED, INCLUDE_NOT_READY, NOT_READY, READY, TERMINATING, Discovery
@@ -19,27 +20,35 @@ from .prune import mark_if_draining, prune_actions, undesired_members
 from .separation import find_nodes_to_keep_out
 
 
+class StoredFacts(NamedTuple):
+    """All that the planner gets to know about earlier runs, other topologies and other copies of the project.
+
+    ``gates``: the conditions that block an otherwise valid change, such as a pause.
+    ``absence``: how long each member has been missing from the source, and who else lists it.
+    ``recently_pruned``: the nodes pruned within PRUNE_WINDOW, which count towards ``max_prune``.
+    """
+
+    gates: ChangeBlockers
+    absence: AbsenceEvidence = AbsenceEvidence()
+    recently_pruned: frozenset[str] = frozenset()
+
+
 def plan(
     discovery: Discovery,
     observation: Observation,
     policy: Policy,
     rules: Rules,
+    facts: StoredFacts,
     earlier: Sequence[Discovery] = (),
-    recently_pruned: frozenset[str] = frozenset(),
-    absence: AbsenceEvidence = AbsenceEvidence(),  # noqa: B008 - it is frozen
-    *,
-    gates: ChangeBlockers,
 ) -> Plan:
     """Return the actions that would bring the observed membership in line with the discovered nodes.
 
     :param earlier: the preceding discoveries, oldest first, used to confirm that a node has left the source.
-    :param recently_pruned: the nodes pruned within PRUNE_WINDOW; they count towards ``max_prune``.
-    :param absence: how long each member has been missing from the source, and which nodes other topologies list.
-    :param gates: the conditions that block an otherwise valid change, such as a pause.
     :raises ValueError: the discovery failed. Nothing is ever planned from a failed discovery.
     """
     if discovery.status == FAILED:
         raise ValueError("cannot plan from a failed discovery")
+    gates, absence, recently_pruned = facts
     policy = policy.with_resolved_scope(discovery).with_delay_for(discovery)
     policy = with_placed_entries(policy, discovery, observation, absence.aliases, absence.known)
     held = (Action(PRUNE, name, Reason.NOT_DESIRED) for status in gates.holds for name in status.hold.nodes)

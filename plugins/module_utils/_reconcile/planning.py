@@ -13,7 +13,7 @@ from .._model.plan import Plan
 from .._model.policy import Policy
 from .._planner.named_removals import find_removable_members
 from .._planner.obstacles import explain_obstacles
-from .._planner.plan import plan
+from .._planner.plan import StoredFacts, plan
 from .._rules.base import Rules
 from .debug_log import log_plan
 from .facts import read_absence_evidence, read_gates, with_stored_facts
@@ -27,23 +27,28 @@ def make_plan(job: Job, draft: Draft, is_final: bool = False, rules: Rules | Non
         the run waits for, so they must include those nodes.
     :param rules: the rules to use instead of the driver's.
     """
-    state, rules, discovery = job.state, rules or job.driver.rules, draft.discovery
-    observation = with_stored_facts(draft.observation, discovery, state)
+    rules, discovery = rules or job.driver.rules, draft.discovery
+    observation = with_stored_facts(draft.observation, discovery, job.state)
     observation = replace(observation, is_synchronising=True) if draft.is_synchronising else observation
+    facts = _read_facts(job, draft._replace(observation=observation), rules, is_final)
+    planned = plan(discovery, observation, draft.policy, rules, facts, draft.earlier)
+    return draft._replace(observation=observation, plan=planned)
+
+
+def _read_facts(job: Job, draft: Draft, rules: Rules, is_final: bool) -> StoredFacts:
+    state, discovery, observation = job.state, draft.discovery, draft.observation
     connects = job.connects.count_recent(observation) if is_final else {}
     gates = read_gates(state, rules, discovery, observation, connects, draft.broken_paths)
     old_side, discoveries = frozenset(node.name for node in draft.old_side), (*draft.earlier, discovery)
     absence = replace(read_absence_evidence(state, discovery, observation), old_side=old_side)
-    # An inspection makes no second query, and so predicts whether a cache would answer it.
-    is_cached = job.mode is RunMode.INSPECT and any(not one.from_source and one.ttl for one in discovery.answers)
-    are_fresh = (state.recorder.caches.are_answers_fresh(new.answers, old.answers) for old, new in pairwise(discoveries))
-    if not is_cached and all(are_fresh):
-        absence = replace(absence, omissions=None)  # this round's own answers are independent
-    if job.mode is not RunMode.INSPECT:  # only a second query can tell whether an answer has expired
-        absence = replace(absence, stale=describe_stale_answers(job, discoveries))
-    pruned = state.prune_budget.recently_pruned_nodes()
-    planned = plan(discovery, observation, draft.policy, rules, draft.earlier, pruned, absence, gates=gates)
-    return draft._replace(observation=observation, plan=planned)
+    if job.mode is RunMode.INSPECT:  # it makes no second query, and so predicts whether a cache would answer that
+        are_independent = all(one.from_source or not one.ttl for one in discovery.answers)
+    else:
+        caches, absence = state.recorder.caches, replace(absence, stale=describe_stale_answers(job, discoveries))
+        are_independent = all(caches.are_answers_fresh(new.answers, old.answers) for old, new in pairwise(discoveries))
+    if are_independent:  # the round then needs no answer of an earlier run
+        absence = replace(absence, omissions=None)
+    return StoredFacts(gates, absence, state.prune_budget.recently_pruned_nodes())
 
 
 def make_final_plan(job: Job, draft: Draft) -> Draft:

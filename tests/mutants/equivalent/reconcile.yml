@@ -19,7 +19,7 @@
   reason: Timing only. It computes when a monitor takes a loop for hung.
 - file: _loop/source_polls.py
   reason: Timing only. A poll starts a round early, and is never recorded or planned from.
-- file: _reconcile/stored_facts.py
+- file: _reconcile/facts.py
   function: _with_known_causes
   reason: Wording only. It adds a sentence to the remedy for an unreachable node.
 - file: _reconcile/runs.py
@@ -30,76 +30,6 @@
 - file: _loop/timing.py
   function: LoopTiming.description
   reason: Wording only.
-- file: _reconcile/round.py
-  function: Round.run
-  original: may_settle = may_settle and (may_change or self._mode is RunMode.CHECK)
-  mutated: may_settle = True and (may_change or self._mode is RunMode.CHECK)
-  reason: A settled change is no longer stored, so there is nothing to settle again.
-- file: _reconcile/round.py
-  function: Round.run
-  original: may_settle = False
-  mutated: may_settle = True
-  reason: A settled change is no longer stored, so there is nothing to settle again.
-- file: _reconcile/round.py
-  function: Round.run
-  original: draft, exact=may_change or (self._mode is RunMode.CHECK and bool(draft.plan.prunes))
-  mutated:
-    - draft, exact=may_change or (True and bool(draft.plan.prunes))
-    - draft, exact=may_change or (self._mode is RunMode.CHECK or bool(draft.plan.prunes))
-    - draft, exact=may_change or (self._mode is RunMode.CHECK and True)
-  reason: Timing only. A run that removes no member reads the other states again instead of using a cache.
-- file: _reconcile/round.py
-  function: Round.run
-  original: 'if self._inputs.old_side:'
-  mutated: 'if True:'
-  reason: Without an old side, no handover is reported. The condition saves the prediction.
-- file: _reconcile/round.py
-  function: Round._apply_and_verify
-  original: return self._describe_work_left(remaining, has_steps, self._joins_first and not failed_nodes(outcomes))
-  mutated: return self._describe_work_left(remaining, has_steps, True and not failed_nodes(outcomes))
-  reason: Timing only. A further round may put joins first, but the last round of a run never does.
-- file: _reconcile/round.py
-  function: Round._make_draft_plan
-  original: 'if joins_first and self._changed and _has_unconfirmed_prunes(draft.plan) and not draft.plan.prunes:'
-  mutated:
-    - 'if joins_first and self._changed and True and not draft.plan.prunes:'
-    - 'if joins_first and self._changed and _has_unconfirmed_prunes(draft.plan) and True:'
-  reason: A draft has either prunes or unconfirmed prunes. With neither, the rest of the function does
-    not change it.
-- file: _reconcile/round.py
-  function: Round._record_initial_plan
-  original:
-    - has_answer = any(why.code in OUTSIDE_CODES for why in observation.unreachable.values())
-    - fact = "can be used" if has_answer else "answered"
-  reason: Wording only.
-- file: _reconcile/round.py
-  function: Round._find_harm_of_earlier_steps
-  original: 'if not harm or (self._mode is RunMode.APPLY and not harm.doubt):'
-  mutated: 'if not harm or (True and not harm.doubt):'
-  reason: Timing only. A read-only round would report the harm too, and then observe again.
-- file: _reconcile/round.py
-  function: Round._test_paths
-  original: return self._inputs.build_plan(draft.discovery, draft.earlier, draft.observation) if broken
-    else draft
-  mutated: return self._inputs.build_plan(draft.discovery, draft.earlier, draft.observation) if True else
-    draft
-  reason: The same inputs give the same plan.
-- file: _reconcile/round.py
-  function: Round._verify_changes.is_over
-  original: has_lost_node = bool(applied.observation.incarnations and staying - draft.observation.processes)
-  mutated: has_lost_node = bool(True and staying - draft.observation.processes)
-  reason: Timing only. The round stops waiting earlier, and the next round plans the missing connects.
-- file: _reconcile/round.py
-  function: Round._verify_changes
-  original: has_ended = bool(outcomes) and not _has_unknown_outcome(outcomes)
-  mutated: has_ended = True and not _has_unknown_outcome(outcomes)
-  reason: If no step was started, no change is pending.
-- file: _reconcile/round.py
-  function: _plan_has_work
-  original: return bool(planned.connects or planned.prunes) or _has_unconfirmed_prunes(planned)
-  mutated: return bool(False or planned.prunes) or _has_unconfirmed_prunes(planned)
-  reason: Timing only. Connects in a draft only decide whether a prune that the draft lacked gets its
-    round at once.
 - file: _reconcile/harm_watch.py
   function: HarmWatch.find_harm
   original: harm = find_harm(expected, now, await self._driver.find_broken_paths(lost) if lost else ())
@@ -153,20 +83,6 @@
   function: match_fail_on
   original: 'if values["verdict"] not in matched:'
   reason: Wording only.
-- file: _reconcile/round_inputs.py
-  function: RoundInputs.__init__
-  original: self.is_synchronising = False
-  mutated: self.is_synchronising = True
-  reason: Each round resets the flag before it plans.
-- file: _reconcile/round_inputs.py
-  function: RoundInputs.query_source
-  original: if attempt
-  reason: Logging only.
-- file: _reconcile/round_inputs.py
-  function: RoundInputs.observe_last_members
-  original: 'if self._unlisted and (found := await self.read_views(late)).peer_lists:'
-  mutated: 'if True and (found := await self.read_views(late)).peer_lists:'
-  reason: Timing only. The listed nodes are observed once more.
 - file: _reconcile/reconciler.py
   function: Reconciler.__init__
   original: named = NamedMembers(topology.policy.remove or (), state)
@@ -227,34 +143,6 @@
 - file: _loop/timing.py
   function: RoundLimiter
   reason: Timing only. It limits how soon a change starts a round.
-- file: _reconcile/round.py
-  function: Round._wait_until_settled.is_synchronising
-  original: return not has_cluster_settled(one.plan) and self._driver.rules.lacks_only_synchronisation(
-  mutated: return True and self._driver.rules.lacks_only_synchronisation(
-  reason: Timing only. A plan without a rejoin also leaves the wait for synchronisation to the next round.
-- file: _reconcile/round.py
-  function: Round._wait_until_settled
-  original: 'if not (is_synchronising(draft) and any(action.rejoin for action in draft.plan.connects)):'
-  mutated: 'if not (is_synchronising(draft) and True):'
-  reason: Timing only. The round also waits longer if the rejoin is refused.
-- file: _reconcile/round.py
-  function: Round._verify_changes.is_over
-  original: 'if self._driver.rules.is_mesh:'
-  mutated:
-    - 'if True:'
-    - 'if False:'
-  reason: Timing only. It decides whether the round waits for a node on which it has taken no step.
-- file: _reconcile/round.py
-  function: Round._verify_changes.is_over
-  original: return has_cluster_settled(draft.plan) and (not missing or (has_lost_node and self._driver.rules.is_mesh))
-  mutated: return has_cluster_settled(draft.plan) and (not missing or (has_lost_node and True))
-  reason: Timing only. The round stops waiting earlier, and the next round plans the missing connects.
-- file: _reconcile/round_inputs.py
-  function: RoundInputs.build_plan
-  original: connects = self._context.executor.connects.count_recent(observation) if is_final else {}
-  mutated: connects = self._context.executor.connects.count_recent(observation) if True else {}
-  reason: Timing only. Drafts decide what the round waits for, and the final plan refuses these connects
-    anyway.
 - file: _loop/timing.py
   function: parse_loop_timing
   original: can_poll = may_poll and any(one.has_ttl for one in strategies)
