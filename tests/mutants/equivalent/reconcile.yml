@@ -85,8 +85,8 @@
   reason: Wording only.
 - file: _reconcile/reconciler.py
   function: Reconciler.__init__
-  original: named = NamedMembers(topology.policy.remove or (), state)
-  mutated: named = NamedMembers(topology.policy.remove or False, state)
+  original: self._named = NamedMembers(topology.policy.remove or (), state)
+  mutated: self._named = NamedMembers(topology.policy.remove or False, state)
   reason: None and an empty tuple both mean that no member is named.
 - file: _reconcile/reconciler.py
   function: Reconciler._record_state_summary
@@ -110,11 +110,6 @@
   original: 'if self._names_by_id and record.discovery and plan:'
   mutated: 'if self._names_by_id and record.discovery and True:'
   reason: A run that has resolved the names has a plan. The operand is for the type checker.
-- file: _reconcile/executor.py
-  function: PlanExecutor._record_outcomes
-  original: 'if prunes and self._driver.rules.is_mesh:'
-  mutated: 'if True and self._driver.rules.is_mesh:'
-  reason: Without prunes, no node is recorded.
 - file: _loop/loop.py
   function: ReconcileLoop._watch_source_and_paths
   original: watches = [watch(self._source, changed, self._history.emit_watch_event)] if self._timing.watch
