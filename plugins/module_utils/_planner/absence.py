@@ -136,6 +136,10 @@ class AbsenceCounter:
                 polls.missing.setdefault(name, MissingMember(0.0, now, False))
                 polls.restart_absence(name)
             return
+        third = self._period / MIN_INTERVALS
+        is_early = polls.last is not None and now - polls.last < third < self.caches.seconds_until_fresh(polls.answers)
+        if is_early and polls.missing and discovery.names == polls.nodes_in_last_poll:
+            return  # it would count less than its third, and the next poll would come a whole TTL later
         if polls.nodes_in_last_poll and discovery.names and polls.nodes_in_last_poll.isdisjoint(discovery.names):
             # Two lists with no node in common may belong to two clusters whose topologies have the same name.
             self.polls = polls = PollHistory(sampled_until=polls.sampled_until, proof=polls.proof)

@@ -43,9 +43,9 @@ def refuse_until_due(name: str, observation: Observation, policy: Policy, absenc
         refusal = _refuse_without_timers(missing, needed, absence)
         remaining = needed - missing
         polls = max(1, ceil(round(remaining * MIN_INTERVALS / max(policy.absent_for_live, remaining), 6)))
-        polls += bool(absence.cached_for and listed_as not in absence.missing)  # the poll that starts the timer
+        first = int(bool(absence.cached_for and listed_as not in absence.missing))  # the poll that starts the timer
     elif not needed and (polls := _count_missing_polls(listed_as, policy, absence)):
-        refusal, remaining = _refuse_without_stored_polls(absence), MIN_QUERY_GAP
+        refusal, remaining, first = _refuse_without_stored_polls(absence), MIN_QUERY_GAP, 0
     else:
         return None
     if refusal or not absence.clock:
@@ -59,7 +59,8 @@ def refuse_until_due(name: str, observation: Observation, policy: Policy, absenc
     )
     since += " and stopped later" if has_stopped else ""
     wait = max(remaining, polls * absence.cached_for)
-    due, gap = absence.clock(min(absence.last_poll_age, absence.cached_for) - wait), ceil(wait / polls)
+    gap, polls, wait = ceil(wait / polls), polls + first, wait + first * absence.cached_for
+    due = absence.clock(min(absence.last_poll_age, absence.cached_for) - wait)
     how = f"{polls} more runs at least {gap} s apart" if polls > 1 else f"1 more run, in {gap} s or later"
     return Refusal(f"{since}, can be pruned at {due}, after {how}", Reason.NOT_YET)
 

@@ -170,7 +170,8 @@ class _Trial:
         name, table = refusal.node, self._observation.member_table
         entry = table.by_name.get(name) if table else None
         needs_switch = refusal.reason == Reason.PRUNE_LIVE and not may_prune_running_members(self._policy, self._rules)
-        if refusal.reason in OVERRIDABLE_REFUSALS and refusal.refused == PRUNE and not needs_switch:
+        is_stale = refusal.reason == Reason.UNCONFIRMED and bool(self._options)  # these plans need no second answer
+        if (refusal.reason in OVERRIDABLE_REFUSALS or is_stale) and refusal.refused == PRUNE and not needs_switch:
             named, key = self._policy.remove or (), self._observation.member_key(name)
             self._policy = replace(self._policy, remove=(*named, key))
             return key not in named

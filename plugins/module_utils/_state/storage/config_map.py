@@ -186,11 +186,12 @@ def _has_newer_times(stored: State, state: State) -> bool:
         return current is not None and current - (-math.inf if written is None else written) >= SIGN_OF_LIFE_INTERVAL
 
     has_new_poll = abs((state.polls.last or 0.0) - (stored.polls.last or 0.0)) > 0.01
+    is_new_run = (state.ran or 0.0) - (stored.ran or 0.0) > 5  # unstored runs behind a cache would look like an outage
     return (
         is_due(stored.ran, state.ran)
         or is_due(stored.scheduled, state.scheduled)
         or any(is_due(one.until, state.replicas.get(pod, one).until) for pod, one in stored.replicas.items())
-        or (state.has_running_timers and has_new_poll)
+        or (state.has_running_timers and (has_new_poll or is_new_run))
     )
 
 

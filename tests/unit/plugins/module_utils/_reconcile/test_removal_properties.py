@@ -17,7 +17,8 @@ import pytest
 from tests.harness.simulation.removals import LEAVING, Scene, Setup, parse_minute
 from tests.harness.simulation.sources import CACHES, RESOLVERS
 
-SEEDS = range(*map(int, os.environ.get("REMOVAL_SEEDS", "24").split("-")))
+_HAVE_FAILED = (263, 358, 492, 661, 711)
+SEEDS = sorted({*range(*map(int, os.environ.get("REMOVAL_SEEDS", "24").split("-"))), *_HAVE_FAILED})
 KINDS = ("static", "static", "command", "pods", "service", *RESOLVERS, *CACHES)
 DELAYS = ({}, {}, {}, {"absent_for": 0}, {"absent_for": 60}, {"absent_for": 0, "confirmations": 3})
 OTHER_POLICIES = (*[{}] * 6, *[{"prune_live": True}] * 3, {"prune": False}, {"protect": ["db9"]}, {"min_tolerance": 2})
