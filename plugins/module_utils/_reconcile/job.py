@@ -89,7 +89,7 @@ class Draft(NamedTuple):
 
     ``policy``: the topology's policy, with the confirmations that its source needs and the IDs of named members.
     ``joins_first``: whether slow work may be left to the next round, and ``is_postponed``: whether some was.
-    ``confirms``: whether this round may confirm its prunes.
+    ``may_confirm``: whether this round may confirm its prunes.
     ``broken_paths``: the pairs of nodes that the run has found unable to reach each other.
     ``earlier``: the round's preceding discoveries, which confirm a prune.
     ``old_side``: the former members of a mesh that the round links for a handover.
@@ -108,7 +108,7 @@ class Draft(NamedTuple):
     last_members: Sequence[Node] = ()
     is_synchronising: bool = False
     is_postponed: bool = False
-    confirms: bool = True
+    may_confirm: bool = True
 
     @property
     def ttl(self) -> float | None:

@@ -26,10 +26,10 @@ log = logging.getLogger(__name__)
 class Access(Enum):
     """What a round may do after it has tried to take the lock."""
 
-    NONE = auto()
+    BUSY = auto()  # another run keeps the lock
     READ_AGAIN = auto()  # another run may have changed the cluster
-    PLAIN_CONNECTS = auto()
-    ALL = auto()
+    HOLDER_STALLED = auto()  # only connects that add a link are safe
+    LOCKED = auto()  # this run has the lock, and no other run has had it since the round began
 
 
 async def acquire_lock(job: Job) -> Access:
@@ -60,14 +60,14 @@ async def _wait_for_lock(state: TopologyState, driver: Driver, record: RunRecord
     record.lock_holder = holder
     if holder and not (may_bypass and lock.has_stalled_holder):
         log.debug("decision: change nothing, the lock is held by %s", holder)
-        return Access.NONE
+        return Access.BUSY
     state.store.update(lambda _state: None)  # loads what was stored while the cluster was read, such as a pause
     state.pause.read_other_states_again()
     if has_waited or lock.was_contended:
         log.debug("another run may have changed the cluster, so it is read again under the lock")
         record.lock_holder = None
         return Access.READ_AGAIN
-    return Access.PLAIN_CONNECTS if holder else Access.ALL
+    return Access.HOLDER_STALLED if holder else Access.LOCKED
 
 
 def keep_plain_connects(plan: Plan, observation: Observation, driver: Driver) -> Plan:

@@ -6,6 +6,9 @@
 A *connect* adds a listed node that is no member. A *prune* removes a member that the source does not list. The planner
 (``_planner/plan.py``) is pure, and alone decides on both, or refuses them with a reason. A round gives it fresh
 readings, and each reading also advances the stored state, such as the time for which a member has been unlisted.
+
+The cluster is a *mesh* of links, such as Erlang's, or has a *member table*, as etcd does (see ``kinds``). A step did
+*harm* if the cluster has since lost links or voters. It then gets a *hold*, which keeps later runs from repeating it.
 """
 
 from dataclasses import replace
@@ -60,25 +63,29 @@ class Round:
         if not (has_work and self._job.mode is RunMode.APPLY):
             return await self._only_report(draft, has_work)
 
-        # Only one run changes a cluster. The final plan is made under the lock, from the state as it is then.
+        # Only one run changes a cluster. The final plan is made under the lock, from the stored state as it is then.
         access = await acquire_lock(self._job)
-        if access is not Access.ALL:
+        if access is not Access.LOCKED:
             return await self._yield_to_other_run(draft, access, has_step_to_end)
         if fresh_look := await self._end_earlier_steps(draft, harm):
             return fresh_look
-        final = self._make_final_plan(draft, is_locked=True)
+        final = self._check_claims_and_plan(draft, is_locked=True)
         return await self._apply_and_verify(final) if final.plan.stages else _leave_unchanged(draft, final)
 
     async def _observe(self, discovery: Discovery) -> Draft | None:
-        """Read the cluster until its members agree, and draft a plan. Return None to ask for a fresh look."""
+        """Read the cluster until its members agree, and draft a plan.
+
+        :returns: None if a member in maintenance turns out to be lost, so that the next round must time its absence.
+        """
         job, draft = self._job, await self._observe_until_settled(discovery)
-        # A DNS answer that may have expired proves no absence. Joins do not wait for a better answer.
+        # A DNS answer that may have expired proves no absence. Neither a connect nor a removal by name waits for more.
         is_held_up = draft.has_unconfirmed_prunes and draft.policy.remove is None and not draft.joins_responding_node
         if is_held_up and job.mode is not RunMode.INSPECT and (new := await renew_stale_answers(job, draft.discovery)):
             draft = await self._observe_until_settled(new)
         self._record_first_plan(draft)
+        self._abort_if_no_node_responds(draft)
         if draft.observation.is_synchronising and not draft.plan.prunes:
-            return draft._replace(confirms=False)
+            return draft._replace(may_confirm=False)
         return await self._kind.check_missing_members(job, draft)
 
     async def _observe_until_settled(self, discovery: Discovery) -> Draft:
@@ -99,6 +106,9 @@ class Round:
         unwanted = observation.responding_or_linked_nodes.difference(discovery.names, welcome)
         record.record_returned_members(self._job.state.run_log.departure_times(unwanted))
         record.record_plan(discovery, observation, draft.plan, self._job.driver.rules)
+
+    def _abort_if_no_node_responds(self, draft: Draft) -> None:
+        record, discovery, observation = self._job.record, draft.discovery, draft.observation
         if discovery.nodes and not observation.peer_lists:
             has_answer = any(why.code in OUTSIDE_CODES for why in observation.unreachable.values())
             fact = "can be used" if has_answer else "answered"
@@ -109,21 +119,21 @@ class Round:
     async def _confirm_prunes(self, draft: Draft) -> Draft:
         """Read the source and the cluster again. The planner refuses a prune from one discovery as ``unconfirmed``."""
         job = self._job
-        if not draft.confirms:
+        if not draft.may_confirm:
             return draft
         if draft.observation.skipped and (draft.plan.prunes or draft.has_unconfirmed_prunes):
-            job.driver.skip_no_node()  # a node that was skipped may be the member under another name
+            job.driver.skip_no_node()  # a slow node that a loop has skipped may be the member under another name
             draft = make_plan(job, await settle(job, await observe(job, draft)))
         if job.mode is RunMode.INSPECT or not draft.has_unconfirmed_prunes:
             return draft
-        discovery, earlier = await repeat_discovery(job, draft.discovery)
-        draft = make_plan(job, await settle(job, draft._replace(discovery=discovery, earlier=earlier)))
-        if draft.has_unconfirmed_prunes and (stale := describe_stale_answers(job, (*earlier, discovery))):
+        discovery, before = await repeat_discovery(job, draft.discovery)
+        draft = make_plan(job, await settle(job, draft._replace(discovery=discovery, earlier=before)))
+        if draft.has_unconfirmed_prunes and (stale := describe_stale_answers(job, (*before, discovery))):
             job.record.add_finding(Finding(f"nothing is pruned, because {stale}", Code.PRUNE_UNCONFIRMED))
         return draft
 
     async def _find_harm_of_earlier_steps(self, draft: Draft) -> tuple[Draft, Harm | None]:
-        """Return the plan, and any harm that must be held under the lock. Harm that needs no lock is reported here."""
+        """Return the plan, and any harm that needs a hold, which is stored under the lock. Report other harm."""
         job = self._job
         harm = await job.harm.find_harm(draft.discovery.nodes, draft.observation)
         if not harm or (job.mode is RunMode.APPLY and not harm.doubt):
@@ -144,18 +154,22 @@ class Round:
             job.state.check_lasts_if_required(job.record.abort_message_suffix)
         if job.mode is RunMode.CHECK:
             await self._kind.end_earlier_step(job, draft, self._earlier.has_ended_step)
-        final = self._make_final_plan(draft, is_locked=False)
+        final = self._check_claims_and_plan(draft, is_locked=False)
         if job.mode is RunMode.CHECK:
             job.record.record_check_mode_prediction(final.plan, job.driver.preparation)
             self._kind.report_prediction(job, final)
         return _leave_unchanged(draft, final)
 
     async def _yield_to_other_run(self, draft: Draft, access: Access, has_step_to_end: bool) -> WorkLeft:
-        """Read again after another run, or leave the work to it. If it has stalled, a loop still adds plain links."""
+        """Read the cluster again if another run had the lock, or leave the work to a run that still has it.
+
+        If that run has stalled, a continuous run of a mesh still makes the connects that only add a link, and so cannot
+        conflict with any of its steps.
+        """
         job, nothing = self._job, WorkLeft(ttl=draft.ttl)
         if access is Access.READ_AGAIN:
             return self._ask_for_fresh_look(draft)
-        if access is Access.NONE or has_step_to_end:
+        if access is not Access.HOLDER_STALLED or has_step_to_end:
             job.record.record_plan(draft.discovery, draft.observation, draft.plan, job.driver.rules)
             return nothing
         final = make_final_plan(job, draft)
@@ -176,8 +190,8 @@ class Round:
             return self._ask_for_fresh_look(draft)._replace(has_ended_step=True)
         return None
 
-    def _make_final_plan(self, draft: Draft, is_locked: bool) -> Draft:
-        """Plan with the inputs that other runs change, such as the members that other topologies list."""
+    def _check_claims_and_plan(self, draft: Draft, is_locked: bool) -> Draft:
+        """Make the final plan, which keeps the members that other topologies claim because their sources list them."""
         job, state, observation = self._job, self._job.state, draft.observation
         candidates = prune_candidates(draft.discovery, observation, draft.policy)
         names = {observation.name_in_source(name, state.table.source_names_by_member_id) for name in candidates}

@@ -90,7 +90,7 @@ class Mesh(ClusterKind):
         if draft.joins_first and draft.joins_responding_node:
             # A host that is gone costs a timeout. In a loop, a join does not wait for a confirmation either.
             is_unconfirmed = bool(job.changed and draft.has_unconfirmed_prunes and not draft.plan.prunes)
-            return draft._replace(is_postponed=bool(vanished) or is_unconfirmed, confirms=not is_unconfirmed)
+            return draft._replace(is_postponed=bool(vanished) or is_unconfirmed, may_confirm=not is_unconfirmed)
         return await self._query_former_members(job, draft, vanished) if vanished else draft
 
     async def _query_former_members(self, job: Job, draft: Draft, vanished: list[Node]) -> Draft:
