@@ -311,6 +311,13 @@ rounds:
   sample: 1
 """
 
+# An older Python could not parse "lazy import".
+__lazy_modules__ = [
+    "ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop",
+    "ansible_collections.selfheal.cluster.plugins.module_utils._loop.preload",
+    "ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.wait_status",
+]
+
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
@@ -319,6 +326,8 @@ from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
+from ..module_utils._loop.loop import run_loop
+from ..module_utils._loop.preload import preload_code
 from ..module_utils._loop.timing import parse_loop_timing
 from ..module_utils._model.errors import OptionError, RoundError
 from ..module_utils._model.results import ModuleResult
@@ -340,7 +349,9 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     topology = replace(topology, warnings=topology.warnings + timing.warnings)
     if timing.duration and params["remove"] is not None:
         raise OptionError("remove", "cannot be combined with duration, because it approves the removals of one run")
-    if params["wait_timeout"] not in (None, REPEATED):
+    if timing.duration and not request.check_mode:
+        preload_code(topology)
+    if params["wait_timeout"] is not None and params["wait_timeout"] != REPEATED:
         parse_wait_timeout(params)
     lock_timeout = parse_duration("lock_timeout", params["lock_timeout"])
     state = open_state(
@@ -367,8 +378,6 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
                 return run(events.append)
             reporter = WaitReporter(topology, state, params["wait_timeout"] == REPEATED)
             return run(events.append, lambda record: {WAIT_STATUS: reporter.describe(record)})
-        from ..module_utils._loop.loop import run_loop  # an older Python could not parse "lazy import"
-
         try:
             looped = run_loop(topology, params["max_rounds"], params["full"], timing, events.append, state)
         except RoundError as error:

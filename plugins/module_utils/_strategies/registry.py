@@ -70,6 +70,12 @@ def has_cross_check(source: Source) -> bool:
     return any(get_declared_options(one.strategy).has_cross_check(one.config) for one in source.parts)
 
 
+def import_strategy(strategy: str) -> _Poll:
+    """Import a strategy's code, and return the function that polls a source."""
+    load, _options = _STRATEGIES[strategy]
+    return load()
+
+
 def discover(source: Source, attempt: int = 0) -> Discovery:
     """Poll the sources once, concurrently. A source that cannot be read never counts as empty.
 
@@ -87,8 +93,7 @@ def discover(source: Source, attempt: int = 0) -> Discovery:
 
 
 def _poll_one_source(source: Source, attempt: int) -> Discovery:
-    load, _options = _STRATEGIES[source.strategy]
-    poll = load()
+    poll = import_strategy(source.strategy)
     try:
         if is_basename_pattern(source.config.get("node_basename")):
             found = discover_with_pattern(source.config, lambda config: poll(config, attempt))
