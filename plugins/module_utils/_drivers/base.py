@@ -43,8 +43,8 @@ from .._model.nodes import Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome, Pending
 from .._model.plan import Action, Stage
-from .._model.readiness import HandBack, ReplicationState, ServerProcess
 from .._rules.base import Rules
+lazy from .._model.readiness import HandBack, ReplicationState, ServerProcess
 
 type OutcomeCallback = Callable[[Action, Outcome], None]
 """The callback that takes the outcome of an action."""

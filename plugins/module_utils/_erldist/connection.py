@@ -19,7 +19,6 @@ from .._io.net import (
     split_deadline_among_addresses,
 )
 from .._io.request_guard import check_request_allowed
-from .._io.tls import TlsSettings
 from .._model.errors import UnreachableError
 from .._model.findings import Code
 from . import epmd
@@ -37,7 +36,8 @@ from .errors import (
 )
 from .handshake import Handshake, draw_own_names
 from .terms import Pid, TermError
-from .tls_session import TlsStream
+lazy from .._io.tls import TlsSettings
+lazy from .tls_session import TlsStream
 
 _TLS_ALERT = b"\x15\x03"
 _AMQP = b"AMQP"

@@ -18,8 +18,8 @@ from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules
-from .._rules.doubts import escape_data_name, find_unaccepted
 from .prune import OVERRIDABLE_REFUSALS, may_prune_running_members, refuse_if_source_lists_minority
+lazy from .._rules.doubts import escape_data_name, find_unaccepted
 
 _MOST_MEMBERS = 10
 """Each member costs a few plans, and a person does not decide about more at once."""

@@ -17,7 +17,7 @@ from .gates import ChangeBlockers
 from .other_membership import compare_member_lists, describe_embedded_database_faults, refuse_harmful_connects
 from .protection import is_protected, with_placed_entries
 from .prune import mark_if_draining, prune_actions, undesired_members
-from .separation import find_nodes_to_keep_out
+lazy from .separation import find_nodes_to_keep_out
 
 
 class StoredFacts(NamedTuple):

@@ -11,11 +11,11 @@ from fnmatch import fnmatchcase
 
 from .._model.addresses import canonical_ip
 from .._model.aliases import host_of
-from .._model.machines import source_names
 from .._model.names import spelling_insensitive_key
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import Policy
+lazy from .._model.machines import source_names
 
 type Aliases = Mapping[str, frozenset[str]]
 """Maps another name of some nodes to their names in the source, or to their hosts."""

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .._model.findings import Code, Finding
-from .._model.machines import identify_members
 from .._model.names import natural_sorted
 from .._model.nodes import COMPLETE, FAILED, READY
 from .._model.policy import Policy
@@ -17,7 +16,6 @@ from .._model.roster import JOINED, LEFT, KnownMember, Roster, RosterChange, mem
 from .._model.trouble import CHANGE_LIMIT, QUORUM_LIMIT, START_LIMIT, USUAL_LIMIT, Checkup
 from .._results.events import LASTING_EVENTS
 from .._results.identities import identify_removed_member
-from .._results.outsiders import describe_outsider, find_outsiders, identify_pods
 from .._results.record import FLAPPING_REASONS, RunRecord
 from .._results.roster import Sighting, compare_rosters, update_roster
 from .._results.symptoms import Examination, find_terminating
@@ -25,6 +23,8 @@ from .._state.events.event_log import VERDICT, Event, News
 from .._state.safeguards.maintenance import is_abandoned
 from .._state.storage.clock import format_utc
 from .._state.topology_state import TopologyState
+lazy from .._model.machines import identify_members
+lazy from .._results.outsiders import describe_outsider, find_outsiders, identify_pods
 
 _FAILURES = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
 """The verdicts that describe one controller, and for which the hook gets ``run_failed``."""

@@ -19,7 +19,10 @@ from .._model.nodes import TERMINATING, Node
 from .._model.observation import Observation
 from .._model.outcomes import Failed, Outcome, Unknown
 from .._model.plan import PRUNE, Action
-from .._planner.harm import (
+from .._results.operations import verb_for_action
+from .._results.record import RunRecord
+from .._state.topology_state import TopologyState
+lazy from .._planner.harm import (
     doubt_harm_of_repair,
     drop_retired_voters,
     find_connects_to_undo,
@@ -31,9 +34,6 @@ from .._planner.harm import (
     is_connect_harmless,
     take_baseline,
 )
-from .._results.operations import verb_for_action
-from .._results.record import RunRecord
-from .._state.topology_state import TopologyState
 
 _DAMAGE_SHOWS_WITHIN = 60.0
 """Seconds after a step at which an unharmed cluster ends the watch. Erlang gives up on a connection after 7 s."""

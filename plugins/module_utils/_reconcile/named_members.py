@@ -17,7 +17,7 @@ from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._state.rules.nodes import find_pods
 from .._state.topology_state import TopologyState
-from .machines import read_known_names
+lazy from .machines import read_known_names
 
 
 class NamedMembers:

@@ -8,8 +8,8 @@ from .._io.debug_log import log_duration
 from .._model.harm import BrokenPath
 from .._model.observation import Observation
 from .._model.plan import Plan
-from .._planner.separation import find_pairs_to_be_linked
 from .._state.topology_state import TopologyState
+lazy from .._planner.separation import find_pairs_to_be_linked
 
 
 async def find_broken_paths(

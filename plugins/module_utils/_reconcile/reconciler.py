@@ -12,13 +12,11 @@ from dataclasses import replace
 from .._drivers.base import Driver
 from .._model.errors import ClusterError, RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
-from .._model.machines import identify_members
 from .._model.nodes import READY
 from .._model.options import Topology
 from .._model.reasons import Reason
 from .._results.module_results import ok_to_stop_to_result
 from .._results.record import RunRecord
-from .._rules.stopping import StopRules
 from .._state.events.backlog import describe_backlog
 from .._state.storage.backend import StateError
 from .._state.storage.clock import iso_time
@@ -28,6 +26,8 @@ from .executor import PlanExecutor
 from .job import Job, LastSeen, PollSource, RunMode, WorkLeft
 from .named_members import NamedMembers
 from .round import Round
+lazy from .._model.machines import identify_members
+lazy from .._rules.stopping import StopRules
 
 log = logging.getLogger(__name__)
 

@@ -26,12 +26,12 @@ from .discover import discover, renew_stale_answers, repeat_discovery
 from .executor import PlanExecutor
 from .facts import with_stored_facts
 from .job import Draft, Job, RunMode, WorkLeft
-from .locking import Access, acquire_lock, keep_plain_connects
 from .named_members import NamedMembers
 from .observe import observe, settle, store_observation
 from .outcomes import failed_nodes, has_unknown_outcome, pending_nodes
 from .paths import find_broken_paths
 from .planning import describe_stale_answers, make_final_plan, make_plan
+lazy from .locking import Access, acquire_lock, keep_plain_connects
 
 
 class Round:

@@ -21,14 +21,14 @@ from .._model.options import Topology
 from .._model.results import ModuleResult, NodeExplanation
 from .._results.events import Emit
 from .._results.module_results import info_result, membership_result
-from .._results.node_explanation import RunSnapshot, explain_node, matching_nodes
 from .._results.record import PreviousRunEndState, RunRecord
 from .._results.source import source_to_result
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
-from .machines import read_known_names
 from .reconciler import Reconciler
 from .source_reader import SourceReader
+lazy from .._results.node_explanation import RunSnapshot, explain_node, matching_nodes
+lazy from .machines import read_known_names
 
 _RESOLVER_TIMEOUT = 2.0
 """The timeout in seconds. It is short because the driver has just resolved the same name."""

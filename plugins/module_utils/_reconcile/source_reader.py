@@ -10,7 +10,7 @@ from contextvars import ContextVar
 from .._model.errors import OptionError
 from .._model.nodes import FAILED, Discovery
 from .._model.options import Source
-from .._strategies.common.union import unite
+lazy from .._strategies.common.union import unite
 
 recovery_listener: ContextVar[Callable[[], None] | None] = ContextVar("recovery_listener", default=None)
 """A loop sets this to the function that starts its next round."""

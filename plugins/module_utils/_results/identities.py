@@ -5,12 +5,12 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from .._model.machines import identify_members
 from .._model.member_table import UNSTARTED
 from .._model.names import has_port
 from .._model.nodes import Node
 from .._model.observation import Observation
 from .._model.results import Identities, NodeIdentity, RunEvent
+lazy from .._model.machines import identify_members
 
 
 def identify_changed_nodes(

@@ -6,7 +6,6 @@
 from collections.abc import Iterator
 from typing import cast
 
-from .._model.machines import Identity
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
 from .._model.nodes import Discovery
 from .._model.plan import KEEP, Action, Plan
@@ -26,7 +25,6 @@ from .._model.results import (
     Step,
     VerdictEvent,
 )
-from .._rules.stopping import StopDecision
 from .connected import find_extra, find_missing
 from .events import utc_now
 from .findings import (
@@ -36,6 +34,8 @@ from .findings import (
 )
 from .identities import identify_changed_nodes
 from .record import MAX_ENTRIES, RunRecord, step_to_result
+lazy from .._model.machines import Identity
+lazy from .._rules.stopping import StopDecision
 
 MAX_FULL_VIEWS = 50
 """With more views than this, a result omits the views that list all members, unless ``full`` is set."""

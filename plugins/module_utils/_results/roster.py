@@ -13,12 +13,12 @@ from typing import NamedTuple
 
 from .._model.findings import NO_ANSWER_CODES, Code
 from .._model.graph import find_connected_groups
-from .._model.machines import identify_members, source_names
 from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberEntry, MemberTable
 from .._model.nodes import COMPLETE, READY, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Plan
 from .._model.roster import FAILED, JOINED, LEFT, RECOVERED, KnownMember, Roster, RosterChange, member_address
+lazy from .._model.machines import identify_members, source_names
 
 _PAST_SUMMARIES: Mapping[object, str] = {
     Code.UNREACHABLE: "the node could not be reached",

@@ -25,9 +25,9 @@ from .._model.trouble import (
     is_node,
 )
 from .findings import describe_finding
-from .outsiders import find_outsiders, identify_pods
 from .record import RunRecord
 from .roster import Sighting
+lazy from .outsiders import find_outsiders, identify_pods
 
 _EXCUSES = (Reason.NOT_YET, Reason.SAMPLES, Reason.UNCONFIRMED, Reason.PARTIAL, Reason.EMPTY)
 """The refusals that are no trouble of their node. The last two are the source's."""

@@ -32,7 +32,6 @@ from .safeguards.processes import MemberProcesses
 from .safeguards.prune_budget import PruneBudget
 from .storage.backend import Lock, StateBackend, StateError
 from .storage.clock import ClockReading, iso_time, now
-from .storage.definitions import read_definition
 from .storage.directory import check_free_space
 from .storage.jobs import (
     SCHEDULE_VARIABLE,
@@ -47,6 +46,7 @@ from .storage.location import StateLocation, describe_unseen_maintenance, locate
 from .storage.namesakes import ListedCluster
 from .storage.schedules import HOMES
 from .storage.store import StateStore
+lazy from .storage.definitions import read_definition
 
 _NO_STATE = "This run shares no state with earlier or later runs, so policy.max_prune counts only its own prunes"
 _BY_HAND = RunContext()

@@ -20,12 +20,12 @@ from .._model.names import is_basename_pattern
 from .._model.nodes import Discovery
 from .._model.options import Option, Source, StrategyOptions
 from . import options
-from .common.union import unite
 from .gossip.options import GOSSIP
 from .inventory.options import INVENTORY
 from .kubernetes.options import KUBERNETES
 lazy from . import command, dns, dns_srv, erlang_hosts, kubernetes_dns, kubernetes_dns_srv, local_epmd, rancher, static
 lazy from .common.basename_patterns import discover_with_pattern
+lazy from .common.union import unite
 lazy from .gossip import strategy as gossip
 lazy from .inventory import strategy as inventory
 lazy from .kubernetes import api_source

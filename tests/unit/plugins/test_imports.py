@@ -66,3 +66,50 @@ def test_discovery_loads_no_driver_state_or_reconciler(plugin: str) -> None:
 def test_membership_loads_no_loop_or_monitor_until_a_task_loops() -> None:
     loaded = _modules_loaded_by("action.membership")
     assert [name for name in loaded if re.search(r"\._loop\.(?!timing$)|\._monitor\.|\.loop_supervisor$", name)] == []
+
+
+_STOP_AT_LOCK = f"""
+import asyncio, os
+from {_PLUGINS}.module_utils._drivers.registry import import_driver
+from {_PLUGINS}.module_utils._reconcile.locking import acquire_lock
+
+class Job:
+    @property
+    def state(self):
+        print(*sys.modules, flush=True)
+        os._exit(0)
+
+import_driver("erlang")
+asyncio.run(acquire_lock(Job()))
+"""
+_PRELOAD = f"""
+from {_PLUGINS}.module_utils._config.topology import parse_topology
+from {_PLUGINS}.module_utils._loop.preload import preload_code
+
+source = dict(strategy="dns", config=dict(query="chat.example.test", node_basename="chat"))
+preload_code(parse_topology(dict(strategy="static", config=dict(nodes=["chat@127.0.0.1"]), extra_sources=[source])))
+"""
+
+
+def _select(loaded: list[str], pattern: str) -> set[str]:
+    return {found[1] for name in loaded if name.startswith(_PLUGINS) and (found := re.search(pattern, name))}
+
+
+def test_single_run_loads_the_code_for_changes_before_it_takes_the_lock() -> None:
+    loaded = _modules_loaded_by("action.membership", then=_STOP_AT_LOCK)
+    assert _select(loaded, r"\.(connector|pruner|joins|mesh|prune)$") == {
+        "connector",
+        "pruner",
+        "joins",
+        "mesh",
+        "prune",
+    }
+    assert _select(loaded, r"_drivers\.(\w+)\.driver$") == {"erlang"}
+
+
+def test_loop_loads_its_own_driver_and_strategies_and_no_library() -> None:
+    loaded = _modules_loaded_by("action.membership", then=_PRELOAD)
+    assert _select(loaded, r"_drivers\.(\w+)\.(driver|connector)$") == {"erlang"}
+    assert _select(loaded, r"_strategies\.(dns|dns_srv|static|rancher|command)$") == {"dns", "static"}
+    assert _select(loaded, r"\.(loop|basename_patterns|pod_events)$") == {"loop", "basename_patterns", "pod_events"}
+    assert not {"kubernetes", "urllib3", "websockets", "pymongo"}.intersection(loaded)

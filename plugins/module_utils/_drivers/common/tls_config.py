@@ -9,9 +9,9 @@ from typing import Any, NoReturn
 
 from ..._io.secrets import read_secret_file
 from ..._io.text import decode_file
-from ..._io.tls import TlsSettings
 from ..._model.errors import OptionError
 from ..._model.options import Option, Spec
+lazy from ..._io.tls import TlsSettings
 
 TLS_SPEC: Spec = {
     "ca_cert": {"type": "path"},

@@ -9,6 +9,7 @@ before it chooses its rules.
 
 import asyncio
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import cached_property
 
 from ..._model.harm import BrokenPath
 from ..._model.nodes import Node
@@ -20,12 +21,12 @@ from ..._rules.links.pairwise import ConnectEveryPairRules, ConnectFromMembersRu
 from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import OutcomeCallback
 from ..common.beam.driver import BeamDriver
-from ..common.beam.paths import find_broken_paths
-from .connector import ErlangConnector
-from .logins import find_members_that_reject_logins
 from .members import ErlangMembers
 from .mfa import parse_mfa
-from .pruner import ErlangPruner
+lazy from ..common.beam.paths import find_broken_paths
+lazy from .connector import ErlangConnector
+lazy from .logins import find_members_that_reject_logins
+lazy from .pruner import ErlangPruner
 
 
 class ErlangDriver(BeamDriver):
@@ -37,8 +38,15 @@ class ErlangDriver(BeamDriver):
         self._nodes = members
         self._mesh = members.mesh
         self._fences = members.fencing is not None
-        self._pruner = ErlangPruner(members, custom["disconnect"])
-        self._connector = ErlangConnector(members, self._pruner, custom["connect"])
+        self._custom = custom
+
+    @cached_property
+    def _pruner(self) -> ErlangPruner:
+        return ErlangPruner(self._nodes, self._custom["disconnect"])
+
+    @cached_property
+    def _connector(self) -> ErlangConnector:
+        return ErlangConnector(self._nodes, self._pruner, self._custom["connect"])
 
     @property
     def rules(self) -> Rules:

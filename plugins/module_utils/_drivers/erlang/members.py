@@ -21,14 +21,14 @@ from ..._model.options import Topology
 from ..._model.outcomes import Failed
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
-from ..common.beam.paths import explain_failed_link
-from .booting import BootingNode, is_booting
-from .fence import FencedNodeOpener
-from .link_status import HAS_HORDE, READ_UPTIME, build_call_to_report_lost_links
 from .mfa import CustomFunction
 from .peer_query import ClusterKernelSettings, PeersAndSettingsQuery
-from .retries import NodeRetries
 from .silence import PEER_TIMEOUT, PeerPings
+lazy from ..common.beam.paths import explain_failed_link
+lazy from .booting import BootingNode, is_booting
+lazy from .fence import FencedNodeOpener
+lazy from .link_status import HAS_HORDE, READ_UPTIME, build_call_to_report_lost_links
+lazy from .retries import NodeRetries
 
 _NONE: frozenset[str] = frozenset()
 _RECONNECT_TIMEOUT = 0.5

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..._erldist.calls import RemoteCall
 from ..._model.observation import View
-from .link_status import build_call_to_ping_peers
+lazy from .link_status import build_call_to_ping_peers
 
 PEER_TIMEOUT = 1.0
 """Seconds after which a linked node that does not respond to a member counts as silent."""

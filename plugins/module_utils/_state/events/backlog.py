@@ -11,7 +11,6 @@ import socket
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ..._io.process import is_process_running
 from ..._model.findings import Code, Finding
 from ..._model.results import StoredEvent
 from ..._model.roster import DROPPED, Roster, member_address
@@ -19,7 +18,10 @@ from ..storage.clock import iso_time
 from ..storage.records import Backlog, HookAttempts
 from ..storage.schema import State
 from ..storage.store import StateStore
-from .delivery_order import (
+from .run_log import RunLog
+from .schedule_health import has_schedule
+lazy from ..._io.process import is_process_running
+lazy from .delivery_order import (
     LONGEST_PAUSE,
     end_pauses_of_trouble,
     find_deliverable,
@@ -28,8 +30,6 @@ from .delivery_order import (
     is_trouble,
     schedule_retries,
 )
-from .run_log import RunLog
-from .schedule_health import has_schedule
 
 MAX_EVENTS = 500
 _LEASE_MARGIN = 30.0

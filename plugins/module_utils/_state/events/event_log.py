@@ -35,11 +35,11 @@ from ..storage.records import Backlog
 from ..storage.schema import State
 from ..storage.store import StateStore
 from .backlog import MAX_EVENTS, find_failed_event, new_event, with_events
-from .delivery_order import is_trouble
 from .run_log import RunLog
 from .schedule_health import has_schedule
 from .troubles import advance_troubles, find_timed_pods, restart_timers_of_new_pods
-from .unsaved_trouble import UnsavedTrouble, reserve_trouble
+lazy from .delivery_order import is_trouble
+lazy from .unsaved_trouble import UnsavedTrouble, reserve_trouble
 
 backlog_listener: ContextVar[Callable[[UnsavedTrouble], None] | None] = ContextVar("backlog_listener", default=None)
 """Called in a loop's thread while events are waiting for the hook."""

@@ -19,12 +19,12 @@ from ..._model.options import Topology
 from ..events.schedule_health import has_missed_runs
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
 from ..storage.clock import ClockReading, format_utc
-from ..storage.definitions import is_withdrawn
 from ..storage.identity import hash_topology_without_scope
 from ..storage.namesakes import SCHEDULE_LABEL
 from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
 from ..storage.schema import State, decode_state
 from ..storage.store import StateStore
+lazy from ..storage.definitions import is_withdrawn
 
 _HOUR, _DAY = 3600.0, 86400.0
 _ADDRESS_COMPARISON_WINDOW = 600.0

@@ -8,7 +8,6 @@ import os
 from collections.abc import Mapping, Sequence
 
 from ..._io.awx_job import NAME_PREFIX
-from ..._io.process import is_process_running
 from ..._model.member_table import RUNS, MemberTable
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Node, pod_of_node
@@ -19,6 +18,7 @@ from ..storage.jobs import controller_name
 from ..storage.records import MaintenanceRecord
 from ..storage.schema import State
 from ..storage.store import StateStore
+lazy from ..._io.process import is_process_running
 
 RUNNING, STOPPED = "running", "stopped"
 """The values of ``MaintenanceRecord.rolling``."""

@@ -12,14 +12,14 @@ from typing import Any, NamedTuple
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.options import Topology
 from . import schedules
-from .address import SCHEME, object_name, parse_address
-from .definitions import defines_topology, read_definition
 from .directory import find_directories_by_name, list_directories_by_source
 from .identity import hash_sources
 from .jobs import MEMORY_VARIABLE, SCHEDULE_VARIABLE, is_trial
 from .namesakes import ListedCluster, read_state_if_possible
 from .sameness import ClusterDescription, Likeness, compare_clusters
 from .schedules import ScheduleRecord
+lazy from .address import SCHEME, object_name, parse_address
+lazy from .definitions import defines_topology, read_definition
 
 TRIAL_KEY = "scheduled_cluster"
 

@@ -14,7 +14,6 @@ from ..._model.findings import Code, Finding
 from ..._model.options import Topology
 from ..._strategies.registry import get_declared_options
 from . import schedules
-from .address import SCHEME, parse_address
 from .backend import StateBackend, StateError
 from .clock import ClockReading, now
 from .directory import find_directories_by_name, list_directories_by_source, topology_directory
@@ -25,6 +24,7 @@ from .namesakes import ListedCluster, read_state_if_possible
 from .records import MaintenanceRecord
 from .sameness import Likeness, Nodes
 from .schema import State
+lazy from .address import SCHEME, parse_address
 lazy from .config_map import StateConfigMap  # most runs need no Kubernetes client
 lazy from .namespace import open_namespace, select_access
 lazy from .ownership import Ownership

@@ -20,13 +20,13 @@ from ..._model.nodes import Discovery
 from ..._model.options import Topology
 from ..._strategies import registry as strategies
 from .clock import now
-from .definitions import hash_written_source
 from .directory import read_state
 from .identity import hash_sources
 from .jobs import INVENTORIES_VARIABLE, SCHEDULE_VARIABLE, detect_run_context
 from .sameness import ClusterDescription, Likeness, Nodes, compare_clusters
 from .schedules import read_public_record
 from .schema import State, decode_state
+lazy from .definitions import hash_written_source
 
 SCHEDULE_LABEL = "the schedule "
 _REMOTE = re.compile(rb"(?m)^\s*url\s*=\s*(?:\w+://[^/\s]*|[^/\s]*:)?/*([^?\s]+?)/?(?:\.git)?/?(?:\?\S*)?\s*$")

@@ -8,8 +8,8 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..._io import process
 from ..._model.errors import DiscoveryError, UnreachableError
+lazy from ..._io import process
 
 NESTED_VARIABLE = "SELFHEAL_CLUSTER_IN_DISCOVERY"
 """Set in the program's environment, so that a cluster file that the program reads does not start the program again."""

@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable, Sequence
 from ...._model.harm import BrokenPath
 from ...._model.nodes import Node
 from ...._model.observation import Observation
-from ...._model.readiness import ServerProcess
 from ...base import Driver
-from ..polling import observe_until_settled
 from .members import BeamMembers
-from .paths import find_broken_paths
+lazy from ...._model.readiness import ServerProcess
+lazy from ..polling import observe_until_settled
+lazy from .paths import find_broken_paths
 
 
 class BeamDriver(Driver):

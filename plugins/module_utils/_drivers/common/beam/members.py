@@ -15,11 +15,11 @@ from ...._model.errors import UnreachableError
 from ...._model.findings import Code
 from ...._model.nodes import Node
 from ...._model.observation import Observation, Unreachable, View
-from ...._model.readiness import ServerProcess
 from ...base import NOT_QUERIED, max_undesired_members_to_query
-from ..polling import poll_until_stable
 from .opener import ConnectionOpener, connection_phases
 from .query import PeerListQuery
+lazy from ...._model.readiness import ServerProcess
+lazy from ..polling import poll_until_stable
 
 _SLOT_TIMEOUT = 0.25
 """Seconds after which a connection attempt stops counting towards ``parallel``, so dead hosts do not block others."""
