@@ -17,6 +17,10 @@ def name_in_entry(entry: str) -> str:
     return entry.rpartition(_AT)[0] or entry
 
 
+def address_in_entry(entry: str) -> str | None:
+    return entry.rpartition(_AT)[2] if _AT in entry else None
+
+
 def are_related(one: frozenset[str], other: frozenset[str]) -> bool:
     """Return True if two lists share a node, even a renamed one. If not, they describe two clusters."""
     if not set(map(name_in_entry, one)).isdisjoint(map(name_in_entry, other)):

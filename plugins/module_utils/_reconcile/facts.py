@@ -74,7 +74,7 @@ def read_absence_evidence(state: TopologyState, discovery: Discovery, observatio
         of_other_lists=of_other_lists,
         never_listed=unknown,
         restarted=copies.find_restarted_timers(discovery, observation),
-        only_generated=find_only_generated(stored),
+        only_generated=find_only_generated(stored, discovery),
         once_listed=find_once_listed(stored, observation),
         aliases=stored.aliases,
     )

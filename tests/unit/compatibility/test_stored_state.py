@@ -144,6 +144,11 @@ def test_schedule_takes_its_own_members_from_the_lists_of_release_3(lists, is_ow
     assert [one.copies for one in state.node_lists if one.is_scheduled] == [("new", "query")]
 
 
+def test_list_does_not_grow_while_two_releases_take_turns():
+    (converted,) = read_with(node_lists=[[[], "the schedule", 9.0, ["schedule", "old"], True]]).node_lists
+    assert converted.copies == ("schedule", "old")
+
+
 def test_schedule_does_not_add_again_what_release_3_has_removed():
     listed = Discovery.complete([Node("app@10.0.0.4")])
     own = OwnList(ProjectCopy(is_schedule=True), listed.names, "new", "query")

@@ -18,12 +18,19 @@ from ..._model.observation import Observation
 from ..._model.options import Source, Topology
 from ..._planner.node_lists import list_entry, name_in_entry
 from ..._strategies.registry import get_capabilities, get_declared_options
-from ..rules.lists import find_in_other_lists, find_other_schedules, find_removed, select_wanted_elsewhere, with_list
+from ..rules.lists import (
+    find_in_other_lists,
+    find_new_machines,
+    find_other_schedules,
+    find_removed,
+    select_wanted_elsewhere,
+    with_list,
+)
 from ..rules.nodes import find_unknown_to_schedule
 from ..rules.readings import OwnList, ProjectCopy
 from ..storage.clock import format_utc
 from ..storage.identity import hash_topology_on_any_controller
-from ..storage.records import Removal
+from ..storage.records import QUERY_PREFIX, Removal
 from ..storage.schema import State
 from ..storage.store import StateStore
 lazy from ..._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
@@ -76,9 +83,8 @@ class ProjectCopies:
             revision = _digest(f"{self._query} {self._source_id} {written}")
         key = _digest(self.copy.key if self._reads_project or self.copy.is_unattended else query)
         is_whole = discovery.status == COMPLETE and bool(discovery.nodes or self._topology.policy.allow_empty)
-        return OwnList(
-            self.copy, entries, key, _digest(query), is_whole, self._source_id, revision, not self.is_read_only
-        )
+        query = QUERY_PREFIX + _digest(query)
+        return OwnList(self.copy, entries, key, query, is_whole, self._source_id, revision, not self.is_read_only)
 
     def _compare(self, discovery: Discovery) -> tuple[State, OwnList]:
         """Return the run's list, and the state as it is once the list is stored, so that check mode predicts a run."""
@@ -92,10 +98,11 @@ class ProjectCopies:
         if not (unlisted := self._name_unlisted(discovery, observation)):
             return {}, frozenset()
         state, own = self._compare(discovery)
+        others = find_in_other_lists(state, own, unlisted) | find_new_machines(state, own, discovery, observation)
         refusals = {
             name: f"{by} has listed the member, and the schedule's node list has never had it, so that list may be "
             f"old. To keep the member, list it and {_UPDATE}. Otherwise name it in converge_remove"
-            for name, by in find_in_other_lists(state, own, unlisted).items()
+            for name, by in others.items()
         }
         return refusals, find_unknown_to_schedule(state, discovery, observation, own)
 

@@ -10,9 +10,11 @@ members that its own list has had, and does not undo the removals of another lis
 from collections.abc import Iterable, Set
 from dataclasses import replace
 
-from ..._model.nodes import Discovery
+from ..._model.aliases import AliasIndex
+from ..._model.nodes import Discovery, Node
+from ..._model.observation import Observation
 from ..._model.policy import SECONDS_PER_DAY
-from ..._planner.node_lists import are_related, name_in_entry
+from ..._planner.node_lists import address_in_entry, are_related, name_in_entry
 from ..storage.records import NodeList, Removal
 from ..storage.schema import State
 from .pods import is_disputed
@@ -77,6 +79,17 @@ def find_removed(state: State, own: OwnList, discovery: Discovery) -> dict[str, 
     generated = (one.names for one in discovery.parts if one.is_generated)
     names = _select_removed(state, own.entries).difference(*generated) if own.copy.is_unattended else ()
     return {name: state.removed[name] for name in names}
+
+
+def find_new_machines(state: State, own: OwnList, discovery: Discovery, observation: Observation) -> dict[str, str]:
+    """Return the unlisted members to which another list has moved a name of this list, each with that list's copy."""
+    moved = {name: one for name, one in find_removed(state, own, discovery).items() if one.successor}
+    machines = AliasIndex(Node(name, address_in_entry(one.successor)) for name, one in moved.items())
+    return {
+        observation.name_in_source(member, state.known_nodes.source_names): moved[alias.node.name].by
+        for member in observation.members - discovery.names
+        if (alias := machines.find_match(observation.member_aliases(member)))
+    }
 
 
 def find_other_schedules(state: State, own: OwnList, now: float) -> list[NodeList]:

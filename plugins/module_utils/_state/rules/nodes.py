@@ -178,8 +178,10 @@ def record_source_kinds(state: State, reading: ClusterReading) -> State:
     return with_records(state, {name: known.get(name)._replace(source_kind=kind) for name, kind in kinds.items()})
 
 
-def find_only_generated(state: State) -> frozenset[str]:
-    return frozenset(name for name, one in state.known_nodes.records.items() if one.source_kind == _GENERATED)
+def find_only_generated(state: State, discovery: Discovery) -> frozenset[str]:
+    """Return the members that only a generated source has listed, if the topology still has such a source."""
+    names = (name for name, one in state.known_nodes.records.items() if one.source_kind == _GENERATED)
+    return frozenset(filter(discovery.may_generate, names))
 
 
 def record_unknown_to_schedule(state: State, reading: ClusterReading) -> State:

@@ -145,6 +145,8 @@ class Eviction(NamedTuple):
 
 ANY_SCHEDULE = "schedule"
 """The ID of a scheduled list that release 3 has stored. That release had another ID for each installation."""
+QUERY_PREFIX = "query "
+"""Begins the last ID of a list. Release 3 keeps that ID when it writes the state, and creates none like it."""
 
 
 class NodeList(NamedTuple):

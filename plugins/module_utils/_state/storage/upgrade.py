@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..._planner.node_lists import name_in_entry
-from .records import ANY_SCHEDULE
+from .records import ANY_SCHEDULE, QUERY_PREFIX
 
 _FIRST_KEYS = ("topology", "looks", "longest", "nodes", "members", "pruned", "left", "verdict", "pause")
 """The keys that every version has written. All later keys are optional."""
@@ -42,12 +42,18 @@ def upgrade(stored: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _convert_ordered_lists(stored: Mapping[str, Any]) -> tuple[list[Any], dict[str, list[str]]]:
-    """Return the lists that copies use, and who has dropped each node. A list replaced all the lists before it."""
+    """Return the lists that copies use, and who has dropped each node.
+
+    A list of release 3 replaced all the lists before it. That release also passes on our lists, which have no order.
+    """
     entries, lists = stored["looks"]["nodes"], []
     earlier: set[int] = set()
     dropped_by: dict[str, list[str]] = {}
     for lacking, by, at, copies, is_scheduled, *rest in stored.get("node_lists", ()):
-        ids = [*[ANY_SCHEDULE] * is_scheduled, *copies]
+        if copies and copies[-1].startswith(QUERY_PREFIX):
+            lists.append([lacking, by, at, copies, is_scheduled])
+            continue
+        ids = list(dict.fromkeys([*[ANY_SCHEDULE] * is_scheduled, *copies]))
         for number in earlier.intersection(lacking):
             dropped_by.setdefault(name_in_entry(entries[number]), []).extend(ids)
         if rest[2:] != [True]:  # a list that had changed nothing was no list's predecessor

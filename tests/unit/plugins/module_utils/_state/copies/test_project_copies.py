@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copies of a project that share one state, and list different nodes."""
 
+import json
 from dataclasses import replace
 from pathlib import Path
 
@@ -19,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jo
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.cluster import Cluster
+from tests.harness.simulation.etcd import SimulatedEtcd
 from tests.harness.simulation.rabbitmq import SimulatedRabbitMQ
 from tests.harness.simulation.runs import Runs, pruned, refusals
 
@@ -230,6 +232,22 @@ def test_written_part_of_several_sources_removes_a_running_member_only_by_name(t
     assert pruned(runs.remove(listed, *result["removable"])) == [name(4)]
 
 
+def test_written_list_keeps_a_running_member_after_the_generated_source_is_deleted(tmp_path):
+    runs = Copies(tmp_path, **MIXED)
+    runs("laptop").converge(mixed(names(3), names(1, 2)))
+    assert refusals(runs("laptop").converge(names(1, 2))) == {name(3): "prune_live"}
+
+
+def test_schedule_keeps_a_member_of_another_list_after_release_3_has_written_the_state(tmp_path):
+    runs = Copies(tmp_path, policy=NO_GUESTS)
+    runs("laptop").converge(OLD | NEW)
+    runs(SCHEDULE).converge(OLD)
+    stored = json.loads((runs.folder / "state.json").read_text())
+    del stored["dropped_by"], stored["removed"]
+    (runs.folder / "state.json").write_text(json.dumps(stored))
+    assert refusals(runs(SCHEDULE).converge(OLD)) == {name(4): "superseded"}
+
+
 def test_run_by_hand_promises_no_time_until_the_schedule_is_installed_again(tmp_path):
     runs = Copies(tmp_path, policy=DELAY)
     runs(SCHEDULE).converge(OLD)
@@ -342,6 +360,24 @@ def test_schedule_adds_the_new_machine_of_a_removed_name_and_not_the_old_one(tmp
     runs("laptop").open_state().copies.record_removals({"kv3"}, listed(4), Observation({}))
     find_removed = runs(SCHEDULE).open_state().copies.find_removed
     assert (list(find_removed(listed(3))), list(find_removed(listed(4)))) == (["kv3"], [])
+
+
+def test_old_schedule_keeps_the_new_machine_of_a_name_while_it_is_down(tmp_path, monkeypatch):
+    cluster = SimulatedEtcd(0, tmp_path, monkeypatch)
+    cluster.policy = {"absent_for": 0, "max_prune": "100%"}
+    monkeypatch.setattr(cluster, "listed_nodes", lambda: [Node(one.name, one.host) for one in cluster.listed])
+    assert cluster.run(SCHEDULE, is_schedule=True)["verdict"] == "whole"
+    for copy in (SCHEDULE, "laptop"):
+        old = list(cluster.listed)
+        cluster.replace(old[-1])
+        cluster.listed[-1].name = old[-1].name
+        assert list(cluster.start_added(cluster.run(copy, copy == SCHEDULE)))
+        assert cluster.run(copy, copy == SCHEDULE)["verdict"] == "whole"
+    cluster.kill(cluster.listed[-1])
+    cluster.listed = old
+    result = cluster.run(SCHEDULE, is_schedule=True)
+    assert (list(refusals(result).values()), result["changed"]) == (["superseded"] * 2, False)
+    assert pruned(cluster.run(SCHEDULE, is_schedule=True, remove=result["removable"]))
 
 
 def test_only_the_last_removals_are_stored(tmp_path):
