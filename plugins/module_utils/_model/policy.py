@@ -47,7 +47,7 @@ class AbsenceEvidence:
     ``old_side``: the former members that run apart, and that ``policy.handover_for`` links to the listed nodes.
     ``returned``: the running members that a run has disconnected, and that are back.
     ``of_other_lists``: in a schedule, the nodes that only other lists have had, with the explanation for users.
-    ``restarted``: the nodes whose delay another schedule keeps restarting, with the explanation for users.
+    ``restarted``: the nodes whose delay a schedule keeps restarting, with the explanation for users.
     ``only_generated``: with written and generated sources, the members that only a generated source has listed.
     ``never_listed``: the members that a schedule has seen running, and that its frozen list may simply not know.
     ``once_listed``: the members that the source has listed and now omits.

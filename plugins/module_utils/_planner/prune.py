@@ -229,7 +229,8 @@ def _keep_guest(name: str, discovery: Discovery, absence: AbsenceEvidence) -> Ac
 
 
 def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Action | None:
-    if absence.elapsed.get(name, 0.0) >= policy.handover_for:
+    is_endless = name in absence.of_other_lists and name in absence.restarted  # the schedule's list may be old
+    if is_endless or absence.elapsed.get(name, 0.0) >= policy.handover_for:
         return None
     if absence.no_timers or not absence.clock:
         why = absence.no_timers or absence.state_problem or "set the option memory"

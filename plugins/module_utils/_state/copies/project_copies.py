@@ -107,13 +107,15 @@ class ProjectCopies:
         return refusals, find_unknown_to_schedule(state, discovery, observation, own)
 
     def find_restarted_timers(self, discovery: Discovery, observation: Observation) -> dict[str, str]:
-        """Return the unlisted members whose delay each run of another schedule restarts, with a message."""
+        """Return the unlisted members whose delay each run of a schedule restarts, with a message."""
         if not (unlisted := self._name_unlisted(discovery, observation)):
             return {}
         (state, own), found = self._compare(discovery), {}
+        restarts = "and each of its runs restarts the delay"
+        for name in select_wanted_elsewhere(state, own, unlisted) if self.copy.is_unattended else ():
+            found[name] = f"the schedule has never listed the member, {restarts}. Name it in converge_remove"
         for one in find_other_schedules(state, own, self._store.clock().wall):
             theirs = own._replace(entries=one.names, key=one.copies[0], query=one.copies[-1])
-            restarts = "and each of its runs restarts the delay"
             for name in select_wanted_elsewhere(state, theirs, unlisted):
                 found[name] = f"{one.by} has never listed the member, {restarts}. Name it in converge_remove"
             for name in unlisted.intersection(map(name_in_entry, one.names if own.differs_from(one) else ())):

@@ -118,6 +118,16 @@ def test_old_schedule_undoes_neither_half_of_a_replacement(tmp_path, copy, polic
     assert pruned(runs(copy).remove(OLD, *result["removable"])) == [name(4)]
 
 
+def test_old_schedule_grants_a_handover_only_to_a_member_that_a_list_has_dropped(tmp_path):
+    runs = Copies(tmp_path, policy={"handover_for": 1800})
+    runs(SCHEDULE).converge(OLD)
+    runs("laptop").converge(OLD | NEW)
+    assert refusals(runs(SCHEDULE).converge(OLD)) == {name(4): "superseded"}
+    runs("laptop").converge(OLD)
+    result = runs(SCHEDULE).converge(OLD)
+    assert (result["verdict"], result["extra"]) == ("whole", [name(4)])
+
+
 def test_updated_schedule_is_whole_and_the_warnings_end(copies):
     copies(SCHEDULE).converge(OLD)
     assert codes(copies("laptop").inspect(NEW)) == {"schedule_behind", "schedule_failing"}
