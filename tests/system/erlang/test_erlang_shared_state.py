@@ -88,13 +88,18 @@ def test_old_side_of_production_is_linked_only_to_production(sides, run):
 
 
 @pytest.mark.parametrize(("by_hand", "installer"), [(["laptop", "colleague"], "laptop"), ([], "new CI container")])
-def test_schedule_that_is_installed_again_links_its_old_side(sides, run, by_hand, installer):
+def test_schedule_that_is_installed_again_links_its_old_side_and_then_removes_it(
+    sides, run, tmp_path, by_hand, installer
+):
     blue, green, _staging = sides
     run("laptop", blue, "schedule")
     for checkout in by_hand:
         run(checkout, blue)
     run(installer, green, "schedule")
     wait_whole([*blue, *green])
+    over = topology([node.name for node in green], green[0].port, {"max_prune": 2, **NO_GUESTS})
+    assert run_once(over, memory=str(tmp_path / "state"))["verdict"] == "whole"
+    wait_whole(green)
 
 
 @pytest.mark.parametrize("remedy", ["run the other copy", "list both sides"])

@@ -21,6 +21,7 @@ def forget_nodes(state: State, reading: ClusterReading) -> State:
     """Forget each node that is no longer a member, because another node may get its name and its address.
 
     A mesh's node may still run or return, so its process and its eviction are kept until the process has ended.
+    So are the lists that have dropped it, because a handover or the end of a partition may make it a member again.
     A disconnected node that restarts and returns is no guest.
     """
     known, observation, table = state.known_nodes, reading.observation, reading.observation.member_table
@@ -28,13 +29,19 @@ def forget_nodes(state: State, reading: ClusterReading) -> State:
     knows_members = reading.has_listed_node_answered and (not table or table.established)
     members = observation.members.union(entry.id for entry in (table.entries if table else ()))
     members = members.union(known.get(key).listed_as for key in members)
+    ended = {*state.left, *reading.extras.stopped}
     changed = {
-        key: KnownNode(was_listed=one.was_listed and bool(one.eviction), process=one.process, eviction=one.eviction)
+        key: KnownNode(
+            was_listed=one.was_listed and bool(one.eviction),
+            dropped_by=one.dropped_by if one.process and key not in ended else frozenset(),
+            process=one.process,
+            eviction=one.eviction,
+        )
         for key, one in known.records.items()
         if knows_members and key not in members
     }
     if not reading.run.is_read_only:  # it may run where the nodes cannot be reached, or with an untried list
-        for name in known.processes.keys() & {*state.left, *reading.extras.stopped}:
+        for name in known.processes.keys() & ended:
             changed[name] = changed.get(name, known.get(name))._replace(process=None)
         for name in _find_ended_evictions(state, reading):
             changed[name] = changed.get(name, known.get(name))._replace(eviction=None)

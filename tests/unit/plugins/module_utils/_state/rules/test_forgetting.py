@@ -26,6 +26,7 @@ OUT, BACK = mesh((1, 2)), replace(mesh((1, 2, 3)), incarnations={name(3): "first
 PROCESS, EVICTION = MemberProcess("first", None, None, WALL), Eviction("first", WALL, False)
 ADDRESS = MemberProcess("", "192.0.2.1", None)
 EVERYTHING = KnownNode("listed", "place", ADDRESS, True, frozenset("a"), "written", True, PROCESS, EVICTION)
+FORMER = KnownNode(was_listed=True, dropped_by=frozenset("a"), process=PROCESS, eviction=EVICTION)
 READ_ONLY = Run(POLICY, is_read_only=True)
 
 
@@ -37,12 +38,12 @@ def knowing(record, key=None, **fields):
     ("observation", "expected"),
     [
         pytest.param(BACK, EVERYTHING, id="a member"),
-        pytest.param(OUT, KnownNode(was_listed=True, process=PROCESS, eviction=EVICTION), id="no member"),
+        pytest.param(OUT, FORMER, id="no member"),
         pytest.param(Observation({}), EVERYTHING, id="no answer"),
         pytest.param(mesh((4, 5)), EVERYTHING, id="only unlisted nodes answer"),
     ],
 )
-def test_only_what_identifies_its_process_outlasts_a_membership(observation, expected):
+def test_only_the_facts_about_its_process_outlast_a_membership(observation, expected):
     assert observe(knowing(EVERYTHING), discovered(1, 2), observation).known_nodes.get(name(3)) == expected
 
 
@@ -68,6 +69,12 @@ def test_record_under_an_id_ends_when_an_established_table_lacks_that_id(seen, s
 def test_process_ends_when_it_has_stopped_or_was_removed(left, fields, stays):
     state = observe(knowing(KnownNode(was_listed=True, process=PROCESS), left=left), discovered(1, 2), OUT, **fields)
     assert state.known_nodes.records == ({name(3): KnownNode(process=PROCESS)} if stays else {})
+
+
+@pytest.mark.parametrize(("left", "stopped"), [({name(3): 0.0}, frozenset()), ({}, names(3))])
+def test_lists_of_a_former_member_end_with_its_process(left, stopped):
+    former = knowing(KnownNode(dropped_by=frozenset("a"), process=PROCESS), left=left)
+    assert observe(former, discovered(1, 2), OUT, stopped=stopped).known_nodes.records == {}
 
 
 @pytest.mark.parametrize(
