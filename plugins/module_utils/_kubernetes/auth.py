@@ -155,6 +155,16 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     return account.configuration.host, account.namespace
 
 
+def find_default_namespace(config: Mapping[str, Any]) -> str:
+    """Return the namespace of the context or the service account. No credential plugin runs.
+
+    :raises OptionError: the kubeconfig is wrong, or there is none.
+    """
+    options = _add_environment_defaults(config)
+    source = _kubeconfig_source(options)
+    return (select_context(source, options["context"]) if source else _load_settings(options)).namespace
+
+
 def find_kubectl_login(config: Mapping[str, Any]) -> tuple[list[str], str, str]:
     """Return the kubeconfig files, the context and the server with which kubectl logs in as this source does.
 

@@ -9,10 +9,15 @@ it has the same cluster. Directories need no such check, because each cluster ge
 
 import os
 import socket
+from contextlib import suppress
 
 from ..._io.awx_job import current_awx_job
+from ..._kubernetes.auth import find_default_namespace
+from ..._model.errors import ClusterError
 from ..._model.names import abbreviate_names
+from ..._model.options import Source
 from ..._model.policy import SECONDS_PER_DAY
+from ..._strategies.registry import get_declared_options
 from .clock import ClockReading, format_utc
 from .identity import hash_sources, hash_topology_on_any_controller
 from .jobs import SCHEDULE_VARIABLE
@@ -93,6 +98,15 @@ def _list_nodes(state: State) -> Nodes:
     )
 
 
+def _describe_default_namespace(source: Source) -> str:
+    """Return the namespace that a Kubernetes source takes from its pod or context. Each stage may have its own."""
+    config = source.config
+    if get_declared_options(source.strategy).uses_kubernetes_api and not (config["namespace"] or config["namespaces"]):
+        with suppress(ClusterError):  # the discovery reports it
+            return f" in {find_default_namespace(config)}"
+    return ""
+
+
 def _describe_run(cluster: ListedCluster, is_in_source: bool) -> StateUser:
     own, variables, job = cluster.describe({}), os.environ, current_awx_job()
     definition = own.definition if cluster.file else ""
@@ -100,6 +114,7 @@ def _describe_run(cluster: ListedCluster, is_in_source: bool) -> StateUser:
         sources = definition  # the resolved options have the path of the checkout
     else:
         sources = hash_sources(cluster.topology, with_kubeconfig=not is_in_source, with_access=not is_in_source)
+        sources += "".join(map(_describe_default_namespace, cluster.topology.source.parts))
     label, is_schedule = own.label or _TASK, bool(job.templates if job else variables.get(SCHEDULE_VARIABLE))
     if job and job.templates:
         label = f"the schedule {job.templates.get('converge')!r} in AWX"

@@ -189,6 +189,19 @@ def test_one_cluster_is_never_refused(site, runs):
     assert not any(site.is_refused(place, nodes, **options) for place, nodes, options in runs)
 
 
+@pytest.mark.parametrize(("namespace", "is_other"), [("staging", True), ("production", False)])
+def test_selector_without_a_namespace_lists_the_cluster_of_its_context(site, tmp_path, namespace, is_other):
+    contexts = [
+        {"name": name, "context": {"cluster": "api", "namespace": default}}
+        for name, default in (("ann", "production"), ("bob", namespace))
+    ]
+    clusters = [{"name": "api", "cluster": {"server": "https://127.0.0.1:1"}}]
+    (tmp_path / "kubeconfig").write_text(json.dumps({"clusters": clusters, "contexts": contexts}))
+    environment = {"KUBECONFIG": str(tmp_path / "kubeconfig")}
+    assert not site.is_refused("ann", NODES, environment, **pods(context="ann"))
+    assert site.is_refused("bob", OTHERS, environment, **pods(context="bob")) == is_other
+
+
 def test_new_clone_may_replace_all_hosts_of_a_hosts_file(site, tmp_path):
     for clone, nodes in (("ann", NODES), ("job", OTHERS)):
         (tmp_path / clone / ".git").mkdir(parents=True)
