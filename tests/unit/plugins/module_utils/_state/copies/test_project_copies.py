@@ -390,6 +390,15 @@ def test_old_schedule_keeps_the_new_machine_of_a_name_while_it_is_down(tmp_path,
     assert pruned(cluster.run(SCHEDULE, is_schedule=True, remove=result["removable"]))
 
 
+@pytest.mark.parametrize(("address", "kept"), [("192.0.2.4", ["app@192.0.2.4"]), (None, []), ("192.0.2.5", [])])
+def test_new_machine_of_a_name_is_found_by_its_address(tmp_path, address, kept):
+    runs, member = Copies(tmp_path), "app@192.0.2.4"
+    seen = Observation({member: Cluster([member]).view(member)})
+    runs("laptop").open_state().copies.record_removals({"kv3"}, Discovery.complete([Node("kv3", address)]), seen)
+    old = Discovery.complete([Node("kv3", "192.0.2.3")])
+    assert list(runs(SCHEDULE).open_state().copies.find_foreign_members(old, seen)[0]) == kept
+
+
 def test_only_the_last_removals_are_stored(tmp_path):
     runs = Copies(tmp_path)
     for members in ({"first"}, set(map(str, range(199))), {"last"}):
