@@ -11,7 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.named_removals import find_removable_members
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.obstacles import explain_obstacles
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import StoredFacts, plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from .plans import AT_ONCE, IRREVERSIBLE, PAIRWISE, discovered, listing, mesh, name, names, seen_down, table, without
@@ -30,7 +30,7 @@ DELAY = {"absent_for": 300.0, "absent_for_live": 300.0, "absent_from_generated":
 def planner(discovery, **evidence):
     def plan_with(policy, seen, rules):
         absence = AbsenceEvidence(clock=str, once_listed=seen.members, **evidence)
-        return plan(discovery, seen, policy, rules, absence=absence, gates=NO_STORED_STATE)
+        return plan(discovery, seen, policy, rules, StoredFacts(NO_STORED_STATE, absence))
 
     return plan_with
 
