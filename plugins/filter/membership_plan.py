@@ -3,6 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The filter ``membership_plan``, which exposes the planner to playbooks with their own connect and prune tasks."""
 
+# Ansible loads all filters together, and an older Python could not parse "lazy import".
+__lazy_modules__ = [
+    "ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates",
+    "ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan",
+    "ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data",
+    "ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared",
+]
+
 from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
@@ -28,8 +36,6 @@ from ..module_utils._results.discovery_data import discovery_from_result
 from ..module_utils._results.islands import find_islands
 from ..module_utils._rules.declared import UserDeclaredClusterBehaviour, rules_from_facts_option
 from ..plugin_utils._inventory.source_options import PluginError, validate_options
-
-_FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(UserDeclaredClusterBehaviour)}
 
 
 def membership_plan(
@@ -65,7 +71,8 @@ def membership_plan(
             _parse_names_by_member("holds", holds),
             _require_mapping("unreachable", unreachable),
         )
-        declared = validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts))
+        spec = {fact.name: {"type": "bool", "default": False} for fact in fields(UserDeclaredClusterBehaviour)}
+        declared = validate_options(topology, spec, _require_mapping("facts", facts))
         rules = rules_from_facts_option(UserDeclaredClusterBehaviour(**declared))
         earlier = _simulate_earlier_polls(discovery, checked_policy, confirmed)
         return _plan_as_dict(

@@ -3,6 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The filter with which the roles compute values that must not become facts, or that only a template needs."""
 
+# Ansible loads all filters together, and an older Python could not parse "lazy import".
+__lazy_modules__ = [
+    "ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule",
+    "ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_files",
+    "ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_yaml",
+    "ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pod_spec",
+    "ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.project",
+    "ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table",
+]
+
 import base64
 import re
 from collections.abc import Callable, Mapping
@@ -155,19 +165,20 @@ def _is_utf8(content: bytes) -> bool:
     return content.decode(errors="replace").encode() == content
 
 
-_FUNCTIONS: tuple[Callable[..., Any], ...] = (
-    failure_text,
-    role_result,
-    schedule_sources,
-    schedule_pod_spec,
-    rename_references,
-    schedule_kubernetes,
-    format_manifest,
-)
+_FUNCTIONS: Mapping[str, Callable[[], Callable[..., Any]]] = {
+    "failure_text": lambda: failure_text,
+    "role_result": lambda: role_result,
+    "schedule_sources": lambda: schedule_sources,
+    "schedule_pod_spec": lambda: schedule_pod_spec,
+    "rename_references": lambda: rename_references,
+    "schedule_kubernetes": lambda: schedule_kubernetes,
+    "format_manifest": lambda: format_manifest,
+}
+"""Reading a lazily imported name runs its import, hence the lambdas."""
 
 
 def role_value(given: Any, function: str, *arguments: Any, **options: Any) -> Any:
-    return {one.__name__: one for one in _FUNCTIONS}[function](given, *arguments, **options)
+    return _FUNCTIONS[function]()(given, *arguments, **options)
 
 
 class FilterModule:

@@ -224,12 +224,12 @@ from ..plugin_utils._inventory.source_options import (
     validate_source,
     without_secrets,
 )
+from ..plugin_utils._inventory.task_files import check_task_files
 from ..plugin_utils._inventory.undo import Undo
 from ..plugin_utils._inventory.unread_files import find_unread_files, name_stand_in
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host_vars, keep_topologies
 lazy from ..plugin_utils._inventory.named_hosts import NamedHosts  # most runs add no node
 lazy from ..plugin_utils._inventory.pod_hosts import CONTAINER, CONTAINER_VARIABLE, describe_login, list_pod_hosts
-lazy from ..plugin_utils._inventory.task_files import check_task_files
 
 type _Nodes = list[dict[str, Any]]
 _MAX_CONCURRENT_DISCOVERIES = 8

@@ -9,8 +9,8 @@ from typing import NamedTuple
 from .addresses import normalize_host, shorten_host
 from .endpoints import try_parse_endpoint
 from .errors import OptionError
-from .machines import Identity
 from .names import abbreviate_names, natural_sorted
+lazy from .machines import Identity
 
 HOSTS_VARIABLE = "SELFHEAL_CLUSTER_NAMED_HOSTS"
 """In this environment variable, the controller describes the inventory hosts that a task's options may name.

@@ -12,7 +12,7 @@ from .._model.observation import Observation
 from .._model.plan import PRUNE, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
-from .prune import OVERRIDABLE_REFUSALS
+from .candidates import OVERRIDABLE_REFUSALS
 
 _DRAIN_FIRST = (
     "Take it out of the source first, and keep it running until it has been removed. For a pod, see 'Scale down a "

@@ -18,8 +18,9 @@ from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules
-from .prune import OVERRIDABLE_REFUSALS, may_prune_running_members, refuse_if_source_lists_minority
+from .candidates import OVERRIDABLE_REFUSALS, may_prune_running_members
 lazy from .._rules.doubts import escape_data_name, find_unaccepted
+lazy from .prune import refuse_if_source_lists_minority
 
 _MOST_MEMBERS = 10
 """Each member costs a few plans, and a person does not decide about more at once."""

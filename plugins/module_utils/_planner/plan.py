@@ -13,10 +13,11 @@ from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules, describe_wait_for_silent_members, refuse_connect_for
+from .candidates import undesired_members
 from .gates import ChangeBlockers
 from .other_membership import compare_member_lists, describe_embedded_database_faults, refuse_harmful_connects
 from .protection import is_protected, with_placed_entries
-from .prune import mark_if_draining, prune_actions, undesired_members
+lazy from .prune import mark_if_draining, prune_actions
 lazy from .separation import find_nodes_to_keep_out
 
 
@@ -56,10 +57,12 @@ def plan(
     kept.update((name, Refusal(detail, Reason.MAINTENANCE)) for name, detail in gates.maintenance.items())
     if gates.dispute:
         kept.update(dict.fromkeys(observation.members, Refusal(gates.dispute, Reason.SUPERSEDED)))
-    prunes = tuple(
-        mark_if_draining(action, discovery, observation, policy, rules, absence)
-        for action in prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, kept)
-    )
+    prunes: tuple[Action, ...] = ()
+    if undesired_members(discovery, observation):  # a healthy cluster does not load the checks
+        prunes = tuple(
+            mark_if_draining(action, discovery, observation, policy, rules, absence)
+            for action in prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, kept)
+        )
     # The removals were decided with these nodes listed and down, so leaving them out makes no member removable.
     discovery, observation = without_other_applications(discovery, observation)
     members = _desired_and_in_scope_nodes(discovery, observation, policy)

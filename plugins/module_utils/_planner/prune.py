@@ -16,30 +16,15 @@ from .._model.plan import KEEP, PRUNE, REFUSE, Action
 from .._model.policy import PRUNE_WINDOW, AbsenceEvidence, Policy, format_minutes
 from .._model.reasons import Reason
 from .._rules.base import Rules, refuse_prune_for
+from .candidates import keep_if_exempt, may_prune_running_members, undesired_members
 from .delay import refuse_until_due
 from .other_membership import is_in_database, why_disconnect_is_unsafe
-from .protection import is_protected
 
 _DELETE_DATABASE_ADVICE = (
     ". Delete the member's database before you start it again, or it will rejoin the cluster by itself"
 )
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET, Reason.UNCONFIRMED)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
-OVERRIDABLE_REFUSALS = (
-    Reason.CLAIMED,
-    Reason.GUEST,
-    Reason.MAX_PRUNE,
-    Reason.NEVER_LISTED,
-    Reason.NO_MEMORY,
-    Reason.NOT_YET,
-    Reason.PRUNE_LIVE,
-    Reason.PRUNE_OFF,
-    Reason.STILL_RUNNING,
-    Reason.SUPERSEDED,
-    Reason.TOO_FEW_DESIRED,
-    Reason.UNPLACED,
-)
-"""The refusals that may not apply to a member which a person names for removal."""
 _DRAINING = (
     "the node has left the source and is still linked, and the policy keeps it. In a scale-down, let it stop. If it "
     "should stay, check the source"
@@ -78,7 +63,7 @@ def prune_actions(
     guests = _find_guests(discovery, observation, policy, rules, absence)
     for name in undesired:
         verdict = (
-            _keep_if_exempt(name, observation, policy)
+            keep_if_exempt(name, observation, policy)
             or (_keep_guest(name, discovery, absence) if name in guests else None)
             or _keep_during_handover(name, policy, absence)
             or _refuse_unless_named(name, observation, policy)
@@ -159,45 +144,6 @@ def mark_if_draining(
     if action.reason != Reason.NOT_YET and discovery.may_generate(action.node):
         return action._replace(is_draining=True, is_scale_down=True, detail=_DRAINING)
     return action._replace(is_draining=True)
-
-
-def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:
-    """Return the members that the source does not list but that are linked to a listed node.
-
-    If the source lists no nodes, all members are returned. A link counts even if only one end reports it.
-    """
-    if not discovery.nodes:
-        return observation.members
-    lists, others = observation.peer_lists.items(), observation.members - discovery.names
-    if not others:
-        return others
-    listed = frozenset().union(*(peers & others for name, peers in lists if name in discovery.names))
-    return listed.union(name for name, peers in lists if name in others and not peers.isdisjoint(discovery.names))
-
-
-def prune_candidates(discovery: Discovery, observation: Observation, policy: Policy) -> list[str]:
-    """Return the members that the source does not list, except those that are exempt from pruning."""
-    policy = policy.with_resolved_scope(discovery)
-    return [
-        name for name in undesired_members(discovery, observation) if not _keep_if_exempt(name, observation, policy)
-    ]
-
-
-def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Action | None:
-    names = observation.member_aliases(name)
-    if policy.scope and not policy.is_member_in_scope(*names):
-        return Action(
-            KEEP, name, Reason.OUT_OF_SCOPE, detail=f"the member is outside policy.scope ({', '.join(policy.scope)})"
-        )
-    if any(is_protected(own, policy) for own in names):
-        return Action(
-            KEEP, name, Reason.PROTECTED, detail=f"the member matches policy.protect ({', '.join(policy.protect)})"
-        )
-    if observation.member_table and observation.member_table.is_self_managed:
-        return Action(KEEP, name, Reason.OUT_OF_SCOPE, detail="the system manages its member list itself")
-    if name in observation.views and observation.views[name].stopping:
-        return Action(KEEP, name, Reason.TERMINATING, detail="the member reports that it is stopping")
-    return None
 
 
 def _find_guests(
@@ -385,10 +331,6 @@ def _refuse_if_cluster_state_forbids_prune(
             "This clears when it responds or the other members drop it",
         )
     return None
-
-
-def may_prune_running_members(policy: Policy, rules: Rules) -> bool:
-    return rules.reversible if policy.prune_live is None else policy.prune_live
 
 
 def _refuse_if_unreachable_node_matches(name: str, observation: Observation, aliases: AliasIndex) -> Action | None:

@@ -9,9 +9,9 @@ from typing import Any
 from .._config.argument_spec import TOPOLOGY_SPEC
 from .._config.topology import parse_topology_for_state
 from .._model.roster import PERSON
-from .._state.events.backlog import EventQueue
-from .._state.events.unsaved_trouble import SingleRunQueue
 from .._state.topology_state import open_state
+lazy from .._state.events.event_queue import EventQueue
+lazy from .._state.events.unsaved_trouble import SingleRunQueue
 
 QUEUE_SPEC: dict[str, dict[str, Any]] = {**TOPOLOGY_SPEC, "cluster_file": {"type": "path"}, "hook_id": {"type": "str"}}
 DEFAULT_TIMEOUT = "60"

@@ -12,8 +12,8 @@ from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import Policy
+from .._planner.candidates import prune_candidates
 from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members, find_members_of_pod
-from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._state.rules.nodes import find_pods
 from .._state.topology_state import TopologyState

@@ -19,7 +19,7 @@ from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT
 from .._model.reasons import Reason
-from .._planner.prune import prune_candidates
+from .._planner.candidates import prune_candidates
 from .._state.rules.readings import Extras, Stage
 from .._strategies.registry import has_cross_check
 from .discover import discover, renew_stale_answers, repeat_discovery

@@ -20,15 +20,11 @@ from ansible.errors import AnsibleError
 
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._module import Command, CommandRequest
-from .._hooks.hook import Hook
 from .._hooks.role_options import RoleOptions
-from .._hooks.trial import check_task_file, check_vault_password, send_test_event
 from .._inventory.source_options import TopologyError
-from .._monitor.health_files import HealthFiles
 from .._report.topology_result import parse_result
 from .._report.trial import TRIAL_VARIABLE
 from .._runner.event_tail import follow_event_files
-from .._runner.loop_supervisor import report_failure
 from .._runner.runner import print_debug_log
 from .._topology.arguments import UnsafeMessageError, build_validated_request
 from .._topology.caller import Caller
@@ -38,6 +34,10 @@ from .._topology.place import Target, find_place, is_plain
 from .._topology.run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
 from .jobs import run_in_process
 from .prepare import prepare
+lazy from .._hooks.hook import Hook
+lazy from .._hooks.trial import check_task_file, check_vault_password, send_test_event
+lazy from .._monitor.health_files import HealthFiles
+lazy from .._runner.loop_supervisor import report_failure
 
 type _Hosts = list[tuple[TopologyDefinition, RoleOptions]]
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)

@@ -21,9 +21,10 @@ from ...module_utils._model.roster import DROPPED
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
 from ...module_utils._reconcile.event_delivery import open_queue
 from ...module_utils._results.events import add_timestamp, build_event
-from ...module_utils._state.events.backlog import Delivery, EventQueue, name_event, name_holder
+from ...module_utils._state.events.backlog import name_event, name_holder
 from ...module_utils._state.events.delivery_order import is_trouble
 from ...module_utils._state.events.event_log import backlog_listener
+from ...module_utils._state.events.event_queue import Delivery, EventQueue
 from ...module_utils._state.events.unsaved_trouble import UnsavedTrouble, UnsavedTroubleQueue
 from .._runner.loop_supervisor import append_event
 from .command_line import CommandLine

@@ -10,15 +10,15 @@ from typing import Any
 from ansible.template import Templar
 
 from ...module_utils._io.text import make_printable
-from ...module_utils._model.machines import Identity
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.results import Identities
 from ...module_utils._model.roster import LEFT
 from ...module_utils._model.trouble import TROUBLE_EVENTS
-from ...module_utils._reconcile.machines import find_machines
 from .._inventory.machines import find_discovered_hosts
 from .._runner.exit_report import set_exit_report
-from .._topology.user_hosts import choose_fallback_host, describe_missing_hosts, describe_user_hosts
+lazy from ...module_utils._model.machines import Identity
+lazy from ...module_utils._reconcile.machines import find_machines
+lazy from .._topology.user_hosts import choose_fallback_host, describe_missing_hosts, describe_user_hosts
 
 HOOKS = {
     "joined": "on_join",

@@ -17,8 +17,8 @@ from ...module_utils._model.errors import OptionError
 from ...module_utils._reconcile.event_delivery import DEFAULT_TIMEOUT
 from ...module_utils._state.storage.location import turns_state_off
 from .._report.trial import TRIAL_VARIABLE
-from .hook import Hook
 from .located_events import HOOKS
+lazy from .hook import Hook
 
 _DRIVER_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 _DRIVER_OPTIONS = ("driver", "driver_config", "connect", "disconnect", "list_nodes")

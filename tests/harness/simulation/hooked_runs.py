@@ -6,7 +6,7 @@
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.backlog import EventQueue
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.event_queue import EventQueue
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext

@@ -48,12 +48,17 @@
   original: 'if gates.holds or gates.broken_paths or gates.withheld:'
   mutated: 'if True:'
   reason: The check only saves a second plan. Without these gates, no node is kept out.
+- file: _planner/plan.py
+  function: plan
+  original: 'if undesired_members(discovery, observation):'
+  mutated: 'if True:'
+  reason: Without an undesired member, prune_actions yields nothing.
 - file: _planner/prune.py
   function: prune_actions
   original: unidentified = observation.unreachable.keys() - observation.responding_or_linked_nodes if undesired else set()
   mutated: unidentified = observation.unreachable.keys() - observation.responding_or_linked_nodes if True else set()
   reason: The check only saves time. The aliases are read only for undesired members.
-- file: _planner/prune.py
+- file: _planner/candidates.py
   function: undesired_members
   original: 'if not others:'
   mutated: 'if False:'

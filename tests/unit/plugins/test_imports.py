@@ -113,3 +113,42 @@ def test_loop_loads_its_own_driver_and_strategies_and_no_library() -> None:
     assert _select(loaded, r"_strategies\.(dns|dns_srv|static|rancher|command)$") == {"dns", "static"}
     assert _select(loaded, r"\.(loop|basename_patterns|pod_events)$") == {"loop", "basename_patterns", "pod_events"}
     assert not {"kubernetes", "urllib3", "websockets", "pymongo"}.intersection(loaded)
+
+
+_NOT_FOR_A_HEALTHY_MESH = (
+    r"\.(_drivers\.(?:table_driver|(?!erlang)\w+\.driver|erlang\.(?:connector|pruner|joins|fence|table_probe|retries))"
+    r"|_drivers\.common\.beam\.(?:paths|probe)|_kubernetes\.(?!names)\w+|_loop\.(?!timing)\w+|_maintenance|_schedule"
+    r"|_planner\.(?:prune|harm|delay|separation)|_reconcile\.(?:locking|kinds\.table|wait_status)"
+    r"|_rules\.(?:stopping|doubts|tables)|_results\.node_explanation|_io\.(?:process|tls\w*)"
+    r"|_state\.\w+\.(?:claim_search|event_queue|config_map|lease)|_monitor\.\w+)$"
+)
+_HEALTHY_RUN = f"""
+import tempfile
+from {_PLUGINS}.module_utils._config.topology import parse_topology
+from {_PLUGINS}.module_utils._drivers.erlang.driver import ErlangDriver
+from {_PLUGINS}.module_utils._model.observation import Observation, View
+from {_PLUGINS}.module_utils._reconcile.runs import converge
+from {_PLUGINS}.module_utils._state.topology_state import open_state
+
+names = frozenset(f"chat@127.0.0.{{number}}" for number in range(1, 6))
+
+async def observe(*arguments, **options):
+    return Observation({{name: View(name, names - {{name}}, names - {{name}}) for name in names}})
+
+ErlangDriver.observe = observe
+options = dict(topology="chat", strategy="static", config=dict(nodes=sorted(names)), driver_config=dict(cookie="c"))
+topology = parse_topology(options)
+with tempfile.TemporaryDirectory() as memory:
+    for _run in range(2):
+        result = converge(topology, False, 5, False, open_state(topology, memory, converges=True)).values
+        assert (result["verdict"], result["changed"]) == ("whole", False), result
+"""
+
+
+def test_healthy_mesh_loads_no_code_for_repairs_tables_or_other_back_ends() -> None:
+    assert _select(_modules_loaded_by("action.membership", then=_HEALTHY_RUN), _NOT_FOR_A_HEALTHY_MESH) == set()
+
+
+def test_playbooks_and_filters_load_no_code_for_schedules_loops_or_hooks() -> None:
+    loaded = _modules_loaded_by("action.playbook_step", "filter.role_value", "filter.membership_plan")
+    assert _select(loaded, r"\.(_schedule|_monitor|hook_process|loop_supervisor|joins_alone)\b") == set()

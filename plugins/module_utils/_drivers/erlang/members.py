@@ -21,11 +21,11 @@ from ..._model.options import Topology
 from ..._model.outcomes import Failed
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
+from .booting import BootingNode, is_booting
 from .mfa import CustomFunction
 from .peer_query import ClusterKernelSettings, PeersAndSettingsQuery
 from .silence import PEER_TIMEOUT, PeerPings
 lazy from ..common.beam.paths import explain_failed_link
-lazy from .booting import BootingNode, is_booting
 lazy from .fence import FencedNodeOpener
 lazy from .link_status import HAS_HORDE, READ_UPTIME, build_call_to_report_lost_links
 lazy from .retries import NodeRetries

@@ -17,8 +17,8 @@ from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..common.beam.query import PeerListQuery, result_or_raise
 from .mfa import CustomFunction
-from .table_probe import build_call_to_read_member_table, parse_table_report
 from .view import ConnectionsAndSettingsQuery, MemberState, peer_list_from_reported_connections
+lazy from .table_probe import build_call_to_read_member_table, parse_table_report
 
 _SERVER_TIMEOUT = 2.0
 """Seconds to wait for a member's ``global`` name server or RabbitMQ to respond.

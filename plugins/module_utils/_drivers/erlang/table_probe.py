@@ -9,7 +9,6 @@ detected, because the other members list it in their schema.
 """
 
 from collections.abc import Iterator
-from functools import partial, reduce
 from typing import Any
 
 from ..._erldist.calls import RemoteCall
@@ -43,14 +42,6 @@ _NO_TABLE = "false"
 _RABBITMQ = erlang_call("application", "get_key", erlang_atom("rabbit"), erlang_atom("vsn"))
 # The table that mnesia:system_info(db_nodes) reads. It exists as long as Mnesia runs.
 _MNESIA_SETTINGS = erlang_atom("mnesia_gvar")
-MAY_HAVE_TABLE = reduce(
-    partial(erlang_operator, "or"),
-    (
-        erlang_call("erlang", "function_exported", erlang_atom(module), erlang_atom("module_info"), erlang_integer(0))
-        for module in ("rabbit", "mnesia", _COUCHDB_NODES)
-    ),
-)
-"""Erlang code that cheaply detects these systems on a node: their modules stay loaded once they have started."""
 
 _RABBIT_NODE_MONITOR = erlang_atom("rabbit_node_monitor")
 _QUERY_MONITOR = erlang_call(

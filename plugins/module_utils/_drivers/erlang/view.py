@@ -4,7 +4,7 @@
 """Builds the query for an Erlang node's connections and kernel settings, and parses the reply. No I/O."""
 
 from collections.abc import Collection
-from functools import cache
+from functools import cache, partial, reduce
 from typing import Any, NamedTuple
 
 from ..._erldist.encoder import EncodedTerm, encode_nested_term
@@ -27,7 +27,15 @@ from ..common.beam.forms import (
     erlang_variable,
     eval_call,
 )
-from .table_probe import MAY_HAVE_TABLE
+
+_MAY_HAVE_TABLE = reduce(
+    partial(erlang_operator, "or"),
+    (
+        erlang_call("erlang", "function_exported", erlang_atom(module), erlang_atom("module_info"), erlang_integer(0))
+        for module in ("rabbit", "mnesia", "mem3_nodes")
+    ),
+)
+"""Erlang code that cheaply detects RabbitMQ, Mnesia or CouchDB, whose modules stay loaded once they have started."""
 
 _LONG_AGO = 10**9
 
@@ -72,7 +80,7 @@ _SYNCED = erlang_call(
 def _encoded_expression(with_global: bool) -> EncodedTerm:
     """Return the query's expression, which is large and the same for all topologies."""
     unsynced = erlang_operator("--", _VISIBLE, _SYNCED) if with_global else _VISIBLE
-    return EncodedTerm(encode_nested_term(erlang_block(*_COMPARE, erlang_tuple(*_STATE, MAY_HAVE_TABLE, unsynced))))
+    return EncodedTerm(encode_nested_term(erlang_block(*_COMPARE, erlang_tuple(*_STATE, _MAY_HAVE_TABLE, unsynced))))
 
 
 class ConnectionsAndSettingsQuery:

@@ -9,7 +9,7 @@ from ..._model.findings import Code, Finding
 from ..._model.nodes import COMPLETE, Discovery, Node
 from ..._model.observation import Observation
 from ..._model.policy import Policy
-from ..._planner.prune import undesired_members
+from ..._planner.candidates import undesired_members
 from ..._state.topology_state import TopologyState
 
 _RUN_APART = (

@@ -20,7 +20,8 @@ from ..storage.jobs import detect_run_context
 from ..storage.records import Backlog
 from ..storage.schema import State
 from ..storage.store import StateStore
-from .backlog import EventQueue, new_event, with_events
+from .backlog import new_event, with_events
+from .event_queue import EventQueue
 from .schedule_health import is_overdue
 
 

@@ -10,8 +10,8 @@ from ..._model.graph import find_connected_groups
 from ..._model.member_table import RUNS
 from ..._model.nodes import Discovery, Node, pod_of_node
 from ..._model.observation import Observation
+from ..._planner.candidates import prune_candidates
 from ..._planner.protection import update_aliases
-from ..._planner.prune import prune_candidates
 from ..storage.known_nodes import KnownNode
 from ..storage.records import Eviction, MemberProcess
 from ..storage.schema import State

@@ -18,11 +18,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, REFUSE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.candidates import (
+    prune_candidates,
+    undesired_members,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import (
     mark_if_draining,
-    prune_candidates,
     refuse_if_source_lists_minority,
-    undesired_members,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 

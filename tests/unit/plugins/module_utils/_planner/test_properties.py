@@ -11,8 +11,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import find_connected_groups
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.candidates import undesired_members
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import undesired_members
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 

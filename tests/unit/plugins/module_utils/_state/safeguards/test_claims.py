@@ -13,7 +13,7 @@ from dataclasses import replace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import claims, other_pauses
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import claim_search, other_pauses
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import files
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -33,7 +33,7 @@ def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, 
     monkeypatch.setattr(
         files.StateFiles, "list_states", lambda own, exact: listings.append(own) or list_states(own, exact)
     )
-    monkeypatch.setattr(claims, "_INDEX_LIFETIME", 3600)
+    monkeypatch.setattr(claim_search, "_INDEX_LIFETIME", 3600)
     monkeypatch.setattr(other_pauses, "_CACHE_LIFETIME", 3600)
     with share_instances():
         assert [refusals(runs.inspect(FOUR)) for runs in fleet] == [{name(5): "unconfirmed"}] * len(fleet)

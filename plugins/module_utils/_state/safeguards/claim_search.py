@@ -1,0 +1,271 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Searches the states of other topologies for the nodes that they still list."""
+
+import json
+import shlex
+import threading
+import time
+from collections.abc import Hashable, Iterator, Sequence, Set
+from typing import NamedTuple
+
+from ..._io.sharing import get_shared_instance
+from ..._model.options import Topology
+from ..events.schedule_health import has_missed_runs
+from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
+from ..storage.clock import ClockReading, format_utc
+from ..storage.identity import hash_topology_without_scope
+from ..storage.namesakes import SCHEDULE_LABEL
+from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
+from ..storage.schema import State, decode_state
+lazy from ..storage.definitions import is_withdrawn
+
+_HOUR, _DAY = 3600.0, 86400.0
+_ADDRESS_COMPARISON_WINDOW = 600.0
+"""Addresses are compared only if polled within these seconds, in which a cluster does not replace all its addresses."""
+_INDEX_LIFETIME = 5.0
+_UNREADABLE_STATE_MESSAGE = (
+    "the state in {0.location} (option memory) is damaged or from a newer selfheal.cluster, so nodes that may belong "
+    "to its topology are not pruned. Pruning resumes after a day, or when that state is rewritten. If that topology no "
+    "longer exists, run `{0.delete_command}`"
+)
+_EDITED = (
+    "this topology's source, driver or scope has changed, and the state from before the change still lists the member"
+)
+_UNKNOWN_CLAIM = "the stored state could not be read in full, so another topology may still list the member"
+
+
+class NodeListedByOtherTopology(NamedTuple):
+    """A node that this topology must not prune, because another topology's discovery source lists it.
+
+    ``detail``: the explanation for users, with the next step. It is empty if the claim has ended with an edit.
+    ``problem``: a warning if that topology's state file cannot be read.
+    ``is_own``: whether that topology is this one, before an edit.
+    ``yields_to_name``: whether a removal by name overrides the claim.
+    """
+
+    node: str
+    detail: str
+    problem: str = ""
+    is_own: bool = False
+    yields_to_name: bool = False
+
+
+class _Claimant(NamedTuple):
+    """Another topology's state that lists some of the nodes, and the time at which its claims end.
+
+    ``is_own``: whether it is this topology's state from before an edit. ``is_scheduled``: whether a schedule uses it.
+    """
+
+    state: State
+    stored: StoredState
+    expiry: float
+    is_own: bool
+    is_scheduled: bool
+
+
+def find_claims(
+    topology: Topology,
+    backend: StateBackend,
+    own: State,
+    names: Set[str],
+    members: Set[str] | None,
+    now: ClockReading,
+    exact: bool,
+) -> Iterator[NodeListedByOtherTopology]:
+    """Read the other topologies' state files, and yield each of these nodes that they list for the same cluster.
+
+    An unreadable state file that may mention any of the nodes is assumed to list them all.
+
+    :param members: all members of the cluster.
+    """
+    wanted = [json.dumps(name).encode() for name in names]
+    try:
+        others = [other for other in backend.list_states(exact) if other.location != backend.location]
+    except StateError as error:
+        detail = f"{_UNKNOWN_CLAIM}. The next run checks again"
+        yield from (NodeListedByOtherTopology(name, detail, str(error)) for name in names)
+        return
+    ours = ClusterDescription.of_state(own)._replace(members=members or frozenset(), has_current_addresses=True)
+    claimants = []
+    for other in others:
+        content = other.content or b""
+        # Parsing thousands of states takes seconds, so skip those that mention none of the nodes. A truncated state may
+        # have mentioned one.
+        if content.endswith(b"}") and not any(name in content for name in wanted):
+            continue
+        try:
+            state = decode_state(content, now)
+        except ValueError:
+            if other.age() < _DAY:
+                problem = _UNREADABLE_STATE_MESSAGE.format(other)
+                detail = (
+                    f"{_UNKNOWN_CLAIM}. This clears a day after {other.location} was last written, or when it is "
+                    "deleted"
+                )
+                yield from (NodeListedByOtherTopology(name, detail, problem) for name in names)
+            continue
+        if state.ran is None or state.never_read:
+            continue
+        is_recent = _is_timestamp_recent(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now)
+        theirs = ClusterDescription.of_state(state)._replace(has_current_addresses=is_recent)
+        is_other_cluster = compare_clusters(ours, theirs) is Likeness.OTHER
+        is_scheduled = _is_used_by_schedule(own, state, now, backend.write_delay)
+        is_own = _is_own_earlier_state(own, state)
+        expiry = state.ran + (_HOUR if is_own else _DAY)
+        if now.seconds < expiry and not is_other_cluster and names & state.nodes.keys() and not _is_abandoned(state):
+            claimants.append(_Claimant(state, other, expiry, is_own, is_scheduled))
+    earlier = {name for one in claimants if one.is_own for name in one.state.nodes}
+    claimants = [one for one in claimants if not (one.is_own and _only_lacked_scope(topology, own, one.state))]
+    claimed = {name for one in claimants for name in names & one.state.nodes.keys()}
+    firm = {name for one in claimants if not _yields_to_name(own, one) for name in names & one.state.nodes.keys()}
+    if firm:
+        detail = _describe_claims(own, claimants, _format_expiry(claimants, now))
+        yield from (NodeListedByOtherTopology(name, detail, is_own=name in earlier) for name in sorted(firm))
+    if yielding := claimed - firm:
+        expiry_time = _format_expiry([one for one in claimants if not yielding.isdisjoint(one.state.nodes)], now)
+        detail = f"{_EDITED}. The wait ends at {expiry_time}. To remove the member now, name it in converge_remove"
+        yield from (NodeListedByOtherTopology(name, detail, "", name in earlier, True) for name in sorted(yielding))
+    yield from (NodeListedByOtherTopology(name, "", is_own=True) for name in sorted(earlier & (names - claimed)))
+
+
+def _format_expiry(claimants: Sequence[_Claimant], now: ClockReading) -> str:
+    return format_utc(now.to_unix_time(max(one.expiry for one in claimants)))
+
+
+def _only_lacked_scope(topology: Topology, own: State, other: State) -> bool:
+    """Return True if this topology's earlier state had no scope, and the same source had the same list then."""
+    if other.source != hash_topology_without_scope(topology):
+        return False
+    omitted = {name for name, (polls, _seconds) in other.unlisted.items() if polls}
+    return other.nodes.keys() - omitted == own.nodes.keys() - own.unlisted.keys()
+
+
+def _is_abandoned(state: State) -> bool:
+    """Return True if the topology has only ever read the cluster, and its cluster file no longer defines it so."""
+    return bool(state.only_read and is_withdrawn(state.only_read, state.topology))
+
+
+def _describe_claims(own: State, claimants: Sequence[_Claimant], expiry: str) -> str:
+    """Name all topologies that claim any of the nodes, with one command that ends all their claims."""
+    if len(claimants) > 1:
+        names = sorted({one.state.topology for one in claimants})
+        labels = [f"{name!r} before an edit" if name == own.topology else repr(name) for name in names]
+        # The commands of one back end differ only in their last word.
+        commands = sorted(shlex.split(one.stored.delete_command) for one in claimants)
+        command = shlex.join([*commands[0][:-1], *(words[-1] for words in commands)])
+        return (
+            f"{len(claimants)} stored states ({', '.join(labels)}) still list members of this cluster. If one of these "
+            "topologies still runs, give each its own policy.scope, or merge them. If all were renamed, edited or no "
+            f"longer run, the wait ends at {expiry}. To end it now, run `{command}`"
+        )
+    ((other, stored, _expiry, _is_own, is_scheduled),) = claimants
+    if own.topology != other.topology:
+        return (
+            f"topology {other.topology!r} manages the same cluster and still lists the member. Give each topology its "
+            f"own policy.scope, or merge the two topologies. If {other.topology!r} was renamed or no longer runs, the "
+            f"wait ends at {expiry}. To end it now, run `{stored.delete_command}`"
+        )
+    if is_scheduled:
+        return (
+            f"{_EDITED}. A schedule still uses that state, and would add the member again. Install the schedule again "
+            "with this change. Once its runs have left that state, name the member in converge_remove"
+        )
+    return (
+        f"{_EDITED}. The wait ends at {expiry}, unless another inventory still runs a topology of this name. If none "
+        f"does, you can end the wait now with `{stored.delete_command}`"
+    )
+
+
+def _is_timestamp_recent(seconds: float, at: float | None, now: ClockReading) -> bool:
+    return at is not None and now.seconds - at < seconds
+
+
+def _is_used_by_schedule(own: State, other: State, now: ClockReading, write_delay: float) -> bool:
+    """Return True if a schedule has used the other state, and has not stopped or moved to this topology's state."""
+    if other.scheduled is None or has_missed_runs(other, now.seconds, write_delay):
+        return False
+    if own.scheduled is None or own.scheduled < other.scheduled:
+        return True
+    if schedules := {label for label in other.files if label.startswith(SCHEDULE_LABEL)}:
+        return not schedules.issubset(own.files)
+    return own.began is None or own.began < other.scheduled  # the runs of two schedules would alternate
+
+
+def _yields_to_name(own: State, claimant: _Claimant) -> bool:
+    """Return True for this topology's earlier state, if no schedule uses it.
+
+    A schedule goes on with the old definition until it is installed again, so its last run may be later than the edit.
+    """
+    other = claimant.state
+    was_last_run_scheduled = other.scheduled is not None and other.ran is not None and other.scheduled >= other.ran
+    is_older = own.began is not None and (other.began is None or other.began < own.began)
+    is_left_by_schedule = was_last_run_scheduled and is_older and _has_same_name_and_list(own, other)
+    return (claimant.is_own or is_left_by_schedule) and not claimant.is_scheduled
+
+
+def _has_same_name_and_list(own: State, other: State) -> bool:
+    lists = (ClusterDescription(nodes=dict.fromkeys(one.nodes)) for one in (own, other))
+    return own.topology == other.topology and compare_clusters(*lists) is Likeness.SAME
+
+
+def _is_own_earlier_state(own: State, other: State) -> bool:
+    """Return True if ``other`` looks like this topology's own state from before its source, driver or scope was edited.
+
+    It must have the same topology name and mostly the same nodes, and its last run must precede this topology's first
+    run. A second inventory that uses the same name looks the same on its first run, so such a state still counts for an
+    hour.
+    """
+    if own.began is None or other.ran is None:
+        return False
+    return other.ran < own.began and _has_same_name_and_list(own, other)
+
+
+def is_possibly_listed_elsewhere(backend: StateBackend, names: Set[str], now: ClockReading) -> bool:
+    index = get_shared_instance(_TopologiesByNodeCache)
+    claimants = index.topologies_by_listed_node(backend, now) if index else None
+    return claimants is None or any(one != backend.location for name in names for one in claimants.get(name, ()))
+
+
+class _TopologiesByNodeCache:
+    """A per-process cache that maps each node name to the state locations of the topologies that list the node.
+
+    Without the cache, every topology with a member to prune would read the states of all other topologies.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._read: dict[Hashable, tuple[float, dict[str, set[str]] | None]] = {}  # each index, and when it expires
+
+    def topologies_by_listed_node(self, backend: StateBackend, now: ClockReading) -> dict[str, set[str]] | None:
+        with self._lock:
+            if backend.group not in self._read or time.monotonic() > self._read[backend.group][0]:
+                index = _read_topologies_by_listed_node(backend, now)
+                size = len(set[str]().union(*(index or {}).values()))
+                lifetime = max(_INDEX_LIFETIME, size * LISTING_SECONDS_PER_STATE)
+                self._read[backend.group] = (time.monotonic() + lifetime, index)
+            return self._read[backend.group][1]
+
+    def close(self) -> None:
+        self._read.clear()
+
+
+def _read_topologies_by_listed_node(backend: StateBackend, now: ClockReading) -> dict[str, set[str]] | None:
+    """Read all states, and map each node name to the topologies that list the node.
+
+    Return None if the state of an active topology is unreadable, because that topology may list any node.
+    """
+    claimants: dict[str, set[str]] = {}
+    try:
+        states = list(backend.list_states(exact=False))
+    except StateError:
+        return None
+    for stored in states:
+        try:
+            for name in decode_state(stored.content or b"", now).nodes:
+                claimants.setdefault(name, set()).add(stored.location)
+        except ValueError:
+            if stored.age() < _DAY:
+                return None
+    return claimants
