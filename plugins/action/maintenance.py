@@ -11,7 +11,7 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ..module_utils._config.values import split_list_items
-from ..module_utils._io.lazy_imports import resolve_lazy_imports
+from ..module_utils._io.lazy_imports import load_code_for_changes
 from ..module_utils._model.aliases import nested_strings
 from ..module_utils._state.safeguards.maintenance import process_identity
 from ..modules.maintenance import COMMAND
@@ -110,4 +110,4 @@ class ActionModule(ModuleAction):
 
 
 # Each maintenance loads all code before it takes the lock. Done here, it is not repeated in the fork of every task.
-resolve_lazy_imports("module_utils")
+load_code_for_changes()

@@ -4,7 +4,7 @@
 """Loads all code that a topology's loop can need."""
 
 from .._drivers.registry import import_driver
-from .._io.lazy_imports import resolve_lazy_imports
+from .._io.lazy_imports import load_code_for_loops
 from .._model.options import Topology
 from .._strategies.registry import import_strategy
 
@@ -17,4 +17,4 @@ def preload_code(topology: Topology) -> None:
     import_driver(topology.driver)
     for source in topology.source.parts:
         import_strategy(source.strategy)
-    resolve_lazy_imports()
+    load_code_for_loops()

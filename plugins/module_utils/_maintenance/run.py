@@ -14,7 +14,7 @@ from typing import Any
 
 from .._drivers.base import Driver
 from .._drivers.registry import create_driver
-from .._io.lazy_imports import resolve_lazy_imports
+from .._io.lazy_imports import load_code_for_changes
 from .._io.threads import to_thread
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.given_names import KnownNames
@@ -52,7 +52,7 @@ def run_maintenance(topology: Topology, request: MaintenanceRequest, state: Topo
     :raises RoundError: the discovery failed, the wait timed out, or the run was interrupted.
     """
     driver = create_driver(topology)
-    resolve_lazy_imports("module_utils")  # an upgrade in place must not stop a change halfway
+    load_code_for_changes()  # an upgrade in place must not stop a change halfway
     run = MaintenanceRun(
         topology, request, driver, state, lambda: to_thread(lambda: discover(topology.source, 0)), emit
     )

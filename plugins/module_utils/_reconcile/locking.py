@@ -10,7 +10,7 @@ from enum import Enum, auto
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_duration
-from .._io.lazy_imports import resolve_lazy_imports
+from .._io.lazy_imports import load_code_for_changes
 from .._model.observation import Observation
 from .._model.plan import CONNECT, Plan
 from .._results.record import RunRecord
@@ -35,7 +35,7 @@ class Access(Enum):
 
 async def acquire_lock(job: Job) -> Access:
     """Wait up to ``lock_timeout`` for the lock. If another run keeps it, ``record.lock_holder`` names that run."""
-    resolve_lazy_imports("module_utils")  # an upgrade in place must not stop a change halfway
+    load_code_for_changes()  # an upgrade in place must not stop a change halfway
     access = await _wait_for_lock(job.state, job.driver, job.record, job.changed is not None)
     job.state.check_lasts_if_required(job.record.abort_message_suffix)  # the state may just have become unreachable
     return access

@@ -23,7 +23,7 @@ from ansible import constants as C
 from ansible.utils.display import Display
 
 from ...module_utils._config.values import total_loop_duration_seconds
-from ...module_utils._io.lazy_imports import resolve_lazy_imports
+from ...module_utils._io.lazy_imports import load_code_for_loops
 from ...module_utils._io.sharing import share_instances
 from ...module_utils._io.signals import cancel_threads_on_signal
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
@@ -75,7 +75,7 @@ def run_topologies(
     :param dispatchers: run the hook ``on_event`` beside the loops. They are keyed like ``requests``.
     """
     if any(map(_is_loop_request, requests.values())):
-        resolve_lazy_imports()  # this process prints the loops' events and results, perhaps after an upgrade
+        load_code_for_loops()  # this process prints the loops' events and results, perhaps after an upgrade
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
 
         def run_worker(send: Send) -> None:

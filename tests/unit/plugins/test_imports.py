@@ -105,6 +105,7 @@ def test_single_run_loads_the_code_for_changes_before_it_takes_the_lock() -> Non
         "prune",
     }
     assert _select(loaded, r"_drivers\.(\w+)\.driver$") == {"erlang"}
+    assert _select(loaded, r"\._kubernetes\.(?!names)(\w+)") == set()
 
 
 def test_loop_loads_its_own_driver_and_strategies_and_no_library() -> None:
