@@ -19,6 +19,9 @@ breaking_changes:
   - >-
     membership, membership_info - the result key ``memory.superseded`` and the override with the reason ``superseded``
     are gone. Read ``refused`` and ``removable`` instead.
+  - >-
+    schedule - upgrade a schedule before anyone runs ``converge`` with this release on its state. Release 3 takes the list
+    of the last run by hand for the newest, so after a run from an old checkout it can remove a newer member.
 bugfixes:
   - >-
     converge - with the default policy, an old checkout or schedule no longer disconnects a newer running member.

@@ -10,7 +10,7 @@ from .._drivers.base import Driver
 from .._io.debug_log import log_duration
 from .._io.request_guard import RequestBlockedError, guard_requests
 from .._model.findings import Code, Finding
-from .._model.nodes import Discovery, Node
+from .._model.nodes import Node
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown, was_performed
 from .._model.plan import CONNECT, PRUNE, Action, Plan, Stage
@@ -93,7 +93,11 @@ class PlanExecutor:
             cause = f"another run has just pruned {', '.join(sorted(others))}, so this run makes a new plan"
             record.add_finding(Finding(cause, Code.STEP_CANCELLED))
             return False
-        return self.kind.begin_stage(stage)
+        if not self.kind.begin_stage(stage):
+            return False
+        if leaving and record.whole_list:  # if this run is killed, an old schedule must not undo half a removal
+            state.copies.record_removals(leaving, record.whole_list, record.observation)
+        return True
 
     async def _perform_stage(
         self, stage: Stage, desired: Sequence[Node], record: RunRecord, all_outcomes: dict[Action, Outcome]
@@ -131,9 +135,9 @@ class PlanExecutor:
             forced_out = self._driver.take_forced_leaves()
             record.record_rejoins([action for action in stage if action.node in forced_out])
             all_outcomes.update(outcomes)
-            self._record_outcomes(outcomes, record.observation, record.whole_list)
+            self._record_outcomes(outcomes, record.observation)
 
-    def _record_outcomes(self, outcomes: Outcomes, before: Observation, discovery: Discovery | None) -> None:
+    def _record_outcomes(self, outcomes: Outcomes, before: Observation) -> None:
         """Update the counts of recent prunes and connects, and the stored pending change, after a stage has run.
 
         A prune counts towards ``max_prune`` unless it definitely failed. A connect counts if it succeeded, or if it was
@@ -146,8 +150,6 @@ class PlanExecutor:
             if was_performed(outcome) or not isinstance(outcome, Failed)
         }
         self._state.prune_budget.release_reserved_prunes({action.node for action in prunes} - removed)
-        if removed and discovery:
-            self._state.copies.record_removals(removed, discovery, before)
         connected = {
             action.node
             for action, outcome in outcomes.items()

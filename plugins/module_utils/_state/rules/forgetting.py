@@ -6,6 +6,7 @@
 from collections.abc import Set
 
 from ..._model.policy import PRUNE_WINDOW, SECONDS_PER_DAY
+from ..._planner.node_lists import name_in_entry
 from ..storage.known_nodes import KnownNode
 from ..storage.schema import State
 from .lists import find_removed
@@ -22,6 +23,7 @@ def forget_nodes(state: State, reading: ClusterReading) -> State:
 
     A mesh's node may still run or return, so its process and its eviction are kept until the process has ended.
     So are the lists that have dropped it, because a handover or the end of a partition may make it a member again.
+    They also stay while an old list has the node, which would otherwise seem to be the only one that has had it.
     A disconnected node that restarts and returns is no guest.
     """
     known, observation, table = state.known_nodes, reading.observation, reading.observation.member_table
@@ -30,10 +32,12 @@ def forget_nodes(state: State, reading: ClusterReading) -> State:
     members = observation.members.union(entry.id for entry in (table.entries if table else ()))
     members = members.union(known.get(key).listed_as for key in members)
     ended = {*state.left, *reading.extras.stopped}
+    lists = state.node_lists if not table and any(one.dropped_by for one in known.records.values()) else ()
+    in_lists = {name_in_entry(entry) for one in lists for entry in one.names}
     changed = {
         key: KnownNode(
             was_listed=one.was_listed and bool(one.eviction),
-            dropped_by=one.dropped_by if one.process and key not in ended else frozenset(),
+            dropped_by=one.dropped_by if (one.process and key not in ended) or key in in_lists else frozenset(),
             process=one.process,
             eviction=one.eviction,
         )

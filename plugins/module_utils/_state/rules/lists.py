@@ -37,7 +37,9 @@ def with_list(state: State, own: OwnList, now: float) -> State:
     last = replaced[-1] if replaced else NodeList(own.entries)
     if not own.copy.is_unattended or own.is_whole:
         wanted = _select_removed(state, own.entries - last.names if own.copy.is_unattended else own.entries)
-        state = replace(state, removed={name: one for name, one in state.removed.items() if name not in wanted})
+        removed = {name: one for name, one in state.removed.items() if name not in wanted}
+        fresh = {name: state.known_nodes.get(name)._replace(dropped_by=frozenset()) for name in wanted}
+        state = replace(state, removed=removed, known_nodes=state.known_nodes.with_records(fresh))
     new = NodeList(own.entries, own.copy.label, now, own.ids, own.copy.is_unattended or last.is_scheduled)
     is_due = own.copy.is_unattended and now - last.at > _RENEWAL
     if not own.is_whole or (new._replace(by=last.by, at=last.at) == last and not is_due):

@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.fi
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import SCHEDULE_VARIABLE, RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
-from tests.harness.simulation.cluster import Cluster
+from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.etcd import SimulatedEtcd
 from tests.harness.simulation.rabbitmq import SimulatedRabbitMQ
 from tests.harness.simulation.runs import Runs, pruned, refusals
@@ -411,6 +411,38 @@ def test_removal_by_a_live_source_that_no_other_list_has_is_not_stored(tmp_path)
     runs(SCHEDULE).converge(generated(OLD))
     assert pruned(runs(SCHEDULE).converge(generated(names(1, 2)))) == [name(3)]
     assert not runs.open_state().store.state.removed
+
+
+def test_schedule_removes_its_own_node_that_was_down_and_is_back_although_an_old_list_has_it(tmp_path):
+    runs = Copies(tmp_path, policy=NO_GUESTS)
+    for copy in ("laptop", SCHEDULE):
+        runs(copy).converge(OLD)
+    runs.cluster = Cluster(names(1, 2))
+    runs(SCHEDULE).converge(names(1, 2))
+    runs.cluster = Cluster(OLD)
+    assert pruned(runs(SCHEDULE).converge(names(1, 2))) == [name(3)]
+
+
+def test_schedule_keeps_a_node_that_it_has_removed_once_a_person_has_brought_it_back(tmp_path):
+    runs = Copies(tmp_path, policy=NO_GUESTS)
+    for copy in ("laptop", SCHEDULE):
+        runs(copy).converge(OLD)
+    assert pruned(runs(SCHEDULE).converge(names(1, 2))) == [name(3)]
+    assert runs("laptop").converge(OLD)["verdict"] == "whole"
+    assert refusals(runs(SCHEDULE).converge(names(1, 2))) == {name(3): "superseded"}
+
+
+def test_removal_is_stored_before_it_begins(tmp_path, monkeypatch):
+    async def look_and_die(*_arguments):
+        stored.extend(runs.open_state().store.state.removed)
+        raise KeyboardInterrupt
+
+    runs, stored = Copies(tmp_path), []
+    runs("laptop").converge(OLD)
+    monkeypatch.setattr(SimulatedDriver, "perform", look_and_die)
+    with pytest.raises(KeyboardInterrupt):
+        runs.remove(names(1, 2), name(3))
+    assert stored == [name(3)]
 
 
 def test_pruned_node_that_restarts_and_joins_by_itself_is_no_guest(tmp_path):
