@@ -9,11 +9,9 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase, VariableLayer
 
-from ..module_utils._io.awx_job import export_awx_launch
 from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._results.findings import warnings_beside_report
-from ..module_utils._state.storage.jobs import export_inventories
 from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
 from ..plugin_utils._inventory.machines import describe_machines
@@ -45,8 +43,6 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         variables = task_vars or {}
-        export_awx_launch(variables)
-        export_inventories(variables)
         hide_task_source(self._task)  # our playbook's source lines would not help the user
         if self._task.args.get("step") == "record":  # it runs for each host, and has no options to validate
             return self._record_result(variables)

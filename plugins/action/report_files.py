@@ -14,7 +14,6 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ..module_utils._io.awx_job import export_awx_launch
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
 from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.words import topology_status
@@ -32,7 +31,6 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
-        export_awx_launch(task_vars or {})
         variables = task_vars or {}
         warn_of_typos(variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
         options = self.validate_argument_spec(_SPEC, required_one_of=[["page", "metrics"]])[1]

@@ -11,7 +11,6 @@ from typing import Any
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.utils.display import Display
 
-from ..module_utils._io.awx_job import require_lasting_state
 from ..module_utils._model.errors import OptionError, add_topology_prefix
 from ..module_utils._private_api import hide_task_source, shown_result
 from ..modules import membership, membership_info, nodes_info
@@ -155,12 +154,12 @@ class ActionModule(ModuleAction):
         data = self._task.args["data"]
         options = (*OPTIONS_OF_TOPOLOGY, *(() if data["inspect"] else OPTIONS_OF_CHANGES))
         topology = self._resolve(caller)
-        if topology.host and not caller.is_in_our_playbook:
-            require_lasting_state()
+        must_last = topology.host and not caller.is_in_our_playbook
+        context = caller.context.requiring_lasting_state() if must_last else caller.context
         arguments = build_arguments(topology, options)
         given = {key: one for key, one in arguments.items() if one not in (None, "", {}) or key == "memory"}
         step = next_step_from_options(
-            **data, **given, check_mode=self._task.check_mode, is_reported=caller.is_in_our_playbook
+            **data, **given, check_mode=self._task.check_mode, is_reported=caller.is_in_our_playbook, context=context
         )
         time.sleep(step.get("pause", 0))
         result = step.get("result", {})

@@ -16,7 +16,7 @@ from ansible.template import trust_as_template
 from ansible.utils.display import Display
 
 from ..module_utils._config.values import parse_duration
-from ..module_utils._io.awx_job import export_awx_launch
+from ..module_utils._io.run_context import read_run_context
 from ..module_utils._io.text import make_printable, truncate_to_one_line
 from ..module_utils._model.errors import OptionError, add_topology_prefix
 from ..module_utils._model.names import abbreviate_names
@@ -60,7 +60,6 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
-        export_awx_launch(task_vars or {})
         hide_task_source(self._task)  # our playbook's source lines would not help the user
         self._variables = task_vars or {}
         self._topology_name = str(self._variables["inventory_hostname"])
@@ -295,7 +294,7 @@ class ActionModule(ActionBase):
 
     @property
     def _progress(self) -> RollingProgress:
-        return RollingProgress(self._plan, self._visits, self._task.check_mode)
+        return RollingProgress(self._plan, self._visits, self._task.check_mode, read_run_context(self._variables).awx)
 
     def _record_progress(self) -> Result:
         """Store the run's state, keep its report ready in case that no further task runs, and return its statistics."""

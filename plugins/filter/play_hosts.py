@@ -12,7 +12,7 @@ from ansible.errors import AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from jinja2 import pass_context
 
-from ..module_utils._io.awx_job import current_awx_job
+from ..module_utils._io.run_context import read_run_context
 from ..module_utils._model.names import abbreviate_names
 from ..plugin_utils._inventory.cluster_file import ADD_HOST, DEFINITION_GROUP_PREFIX
 from ..plugin_utils._inventory.extra_vars import describe_dropped_words
@@ -39,7 +39,7 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None, needs_
         sources, limit = variables.get("ansible_inventory_sources", ()), variables.get("ansible_limit")
         is_data = not topologies and any(one.startswith(DEFINITION_GROUP_PREFIX) for one in variables.get("groups", ()))
         problem = describe_dropped_words(variables)
-        if is_data and is_own_playbook() and not (current_awx_job() or context.CLIARGS.get("syntax")):
+        if is_data and is_own_playbook() and not (read_run_context().awx or context.CLIARGS.get("syntax")):
             problem = f"The inventory has its topologies only as data. {ADD_HOST}."
         if problem := problem or why_play_has_no_topologies(topologies, sources, limit, within_limit):
             raise AnsibleFilterError(problem)

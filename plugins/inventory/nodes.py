@@ -186,9 +186,9 @@ from ansible.template import trust_as_template
 from ansible.utils.display import Display
 
 from ..module_utils._config.topology import discovery_options_with_defaults
+from ..module_utils._io.run_context import SCHEDULE_VARIABLE
 from ..module_utils._model.nodes import COMPLETE, Discovery
 from ..module_utils._model.options import Source
-from ..module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ..module_utils._strategies.common.programs import NESTED_PROBLEM, NESTED_VARIABLE
 from ..plugin_utils._inventory.cluster_file import (
     RESERVED_NAMES,

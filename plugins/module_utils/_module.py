@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The shared entry point of all modules. It reports each failure with the topology's name and with secrets masked."""
 
-import os
 from collections.abc import Callable, Mapping, Set
+from contextlib import nullcontext
 from typing import Any, NamedTuple, NoReturn
 
 from ansible.module_utils.basic import AnsibleModule
@@ -15,12 +15,13 @@ from ._config.argument_spec import top_level_spec
 from ._config.secret_options import find_secret_options, mask_options
 from ._io.awx_advice import adapt_advice
 from ._io.debug_log import capture_log
+from ._io.run_context import BY_HAND, RunContext, read_run_context
 from ._io.secrets import mask
 from ._model.errors import ClusterError, ErrorWithModuleResult, MissingLibraryError, add_topology_prefix
 from ._model.options import Spec
 from ._model.results import ModuleResult
 from ._private_api import module_verbosity
-from ._results.findings import REPORTED_VARIABLE, warnings_beside_report
+from ._results.findings import warnings_beside_report
 
 DEBUG_VERBOSITY = 3
 """From this verbosity on (``-vvv``), a result has the key ``debug_log``."""
@@ -38,6 +39,7 @@ class CommandRequest(NamedTuple):
     check_mode: bool
     secrets: Set[str]
     verbosity: int = 0
+    context: RunContext = BY_HAND
 
     @property
     def topology(self) -> str:
@@ -68,16 +70,12 @@ class CommandResult(NamedTuple):
 
 def execute_command(command: Command, request: CommandRequest) -> CommandResult:
     """Run a module's implementing function and return its result. Errors are returned in the result, not raised."""
-    if request.verbosity < DEBUG_VERBOSITY:
-        return _with_advice_for_awx(_run_catching_errors(command, request))
-    with capture_log(request.topology, request.mask_secrets) as captured:
-        result = _with_advice_for_awx(_run_catching_errors(command, request))
-    values, warnings = result.returned
-    return result._replace(returned=ModuleResult({**values, "debug_log": captured.captured_lines()}, warnings))
-
-
-def _with_advice_for_awx(result: CommandResult) -> CommandResult:
-    return result._replace(returned=ModuleResult(*adapt_advice(result.returned)), problem=adapt_advice(result.problem))
+    is_debugged = request.verbosity >= DEBUG_VERBOSITY
+    with capture_log(request.topology, request.mask_secrets) if is_debugged else nullcontext() as captured:
+        result = _run_catching_errors(command, request)
+    (values, warnings), problem = adapt_advice((result.returned, result.problem), request.context.awx)
+    values = {**values, "debug_log": captured.captured_lines()} if captured else values
+    return CommandResult(ModuleResult(values, warnings), problem, result.traceback)
 
 
 def _run_catching_errors(command: Command, request: CommandRequest) -> CommandResult:
@@ -117,7 +115,8 @@ class ClusterModule(AnsibleModule):
         params = validated.validated_parameters
         secrets = {str(value) for values in (given, params) for _path, value in find_secret_options(spec, values)}
         self.no_log_values.update(secrets - {""})
-        self.request = CommandRequest(params, self.check_mode, self.no_log_values, module_verbosity(self))
+        verbosity, context = module_verbosity(self), read_run_context()
+        self.request = CommandRequest(params, self.check_mode, self.no_log_values, verbosity, context)
         self.params, self.is_validated = self.request.mask_secrets(mask_options(spec, params)), True
         if errors := earlier_errors or validated.error_messages:
             self.fail_json(describe_argument_errors(spec, params, errors))
@@ -138,7 +137,7 @@ def run_as_module(command: Command) -> NoReturn:
     done = execute_command(command, module.request)
     values = module.request.mask_secrets(done.returned.values)
     warnings = done.returned.warnings
-    if os.environ.get(REPORTED_VARIABLE):
+    if module.request.context.is_reported:
         warnings = warnings_beside_report(module.request.topology, done.returned.values, warnings)
     for warning in warnings:
         module.warn(str(module.request.mask_secrets(warning)))

@@ -93,7 +93,6 @@ from ..module_utils._model.errors import ClusterError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._reconcile.event_delivery import DEFAULT_TIMEOUT, QUEUE_SPEC, open_queue
-from ..module_utils._state.storage.jobs import detect_run_context
 
 
 def run_module(request: CommandRequest) -> ModuleResult:
@@ -102,10 +101,10 @@ def run_module(request: CommandRequest) -> ModuleResult:
         return ModuleResult(unchanged)
     try:
         timeout = parse_duration("event_timeout", params["event_timeout"])
-        queue = open_queue(params, params["holder"], timeout, params["failed_early"])
+        queue = open_queue(params, request.context, params["holder"], timeout, params["failed_early"])
         if params["failed"] and not params["delivered"]:
             queue.record_failure()
-        is_by_hand = not detect_run_context().is_scheduled
+        is_by_hand = not request.context.is_scheduled
         delivery = queue.advance(
             params["delivered"], params["step"] == "next", is_by_hand, params["failed"], params["only_trouble"]
         )

@@ -358,6 +358,7 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
         topology,
         params["memory"],
         lock_timeout,
+        context=request.context,
         converges=not request.check_mode,
         loops=bool(timing.duration),
         cluster_file=params["cluster_file"],

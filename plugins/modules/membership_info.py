@@ -585,7 +585,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
 
     def inspect_topology() -> ModuleResult:
         topology = parse_topology(params)
-        state = open_state(topology, params["memory"], cluster_file=params["cluster_file"])
+        state = open_state(topology, params["memory"], context=request.context, cluster_file=params["cluster_file"])
         return inspect_cluster(topology, params["full"], state, params["node"])
 
     return run_with_fail_on_check(params["fail_on"], inspect_topology)

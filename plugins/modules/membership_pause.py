@@ -109,7 +109,7 @@ from ..module_utils import _python_check  # noqa: F401  # pylint: disable=unused
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
-from ..module_utils._io.awx_job import USE_STATE_OF_SCHEDULE, current_awx_job
+from ..module_utils._io.awx_job import USE_STATE_OF_SCHEDULE, AwxJob
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.findings import Code
 from ..module_utils._model.results import ModuleResult
@@ -128,7 +128,7 @@ _MAX_PAUSE_SECONDS = 999_999_999 * 86400
 def run_module(request: CommandRequest) -> ModuleResult:
     params = request.params
     topology = parse_topology(params, uses_driver=False)
-    state = open_state(topology, params["memory"], cluster_file=params["cluster_file"])
+    state = open_state(topology, params["memory"], context=request.context, cluster_file=params["cluster_file"])
     location, backend, state.store.only_reads = state.location, state.store.backend, None
     if state.must_last and not state.lasts:
         problem = state.store.problem or "this job's state ends with the job"
@@ -140,13 +140,13 @@ def run_module(request: CommandRequest) -> ModuleResult:
     if not (location and backend):
         problem = "; ".join(state.problems) or "this topology has no state directory in which to store the pause"
         raise OptionError("memory", f"{problem}. Set memory to a directory, or set paused_until in the topology.")
-    pause = None
+    pause, user = None, _current_user(request.context.awx)
     if params["state"] == "present":
         if not params["for"]:
             raise OptionError("for", "give the length of the pause, such as 2h, or 0 to end it")
         seconds = parse_duration("for", params["for"], most=_MAX_PAUSE_SECONDS)
         if seconds:
-            pause = Pause(state.store.clock().wall + seconds, str(request.mask_secrets(params["why"])), _current_user())
+            pause = Pause(state.store.clock().wall + seconds, str(request.mask_secrets(params["why"])), user)
     change = PauseChange(state.pause, state.store, backend, pause)
     changed, earlier = change.is_needed, change.earlier
     if request.check_mode:
@@ -155,7 +155,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
         change.apply()
     paused = state.pause.pause_message() or (change.remaining and describe_pause(change.remaining))
     if not request.check_mode and (pause or (earlier and not paused)):
-        state.run_log.record_pause(bool(pause), f"until {describe_end(pause)}" if pause else f"by {_current_user()}")
+        state.run_log.record_pause(bool(pause), f"until {describe_end(pause)}" if pause else f"by {user}")
     runs = (
         f"the runs on every controller that use {location.rpartition('/')[0]}"
         if state.store.is_remote
@@ -191,9 +191,9 @@ def _describe_local_runs(directory: str, change: PauseChange) -> str:
     return f"runs on {socket.gethostname()} that use the state directory {directory}"
 
 
-def _current_user() -> str:
+def _current_user(job: AwxJob | None) -> str:
     """Return the current user's name, or the user ID if there is no name, as is common in containers."""
-    if job := current_awx_job():  # the container's user is always root
+    if job:  # the container's user is always root
         return f"{job.user} in {job.name}" if job.user else job.name
     try:
         return getpass.getuser()

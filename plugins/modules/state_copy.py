@@ -74,12 +74,13 @@ from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._state.storage.copying import copy_state, find_state_to_copy
 from ..module_utils._state.storage.location import locate_state
+from ..module_utils._state.storage.namesakes import ListedCluster
 
 
 def run_module(request: CommandRequest) -> ModuleResult:
     params = request.params
     topology = parse_topology(params, uses_driver=False)
-    target = locate_state(params["memory"], topology).backend
+    target = locate_state(params["memory"], topology, cluster=ListedCluster(topology, None, request.context)).backend
     if not (target and target.is_remote):
         raise OptionError("memory", "must name the place to copy to. Set it to kubernetes://NAMESPACE")
     source = find_state_to_copy(params["src"], topology)

@@ -13,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.request_guard import RequestBlockedError
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import CONTEXT_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DataRevision, MemberTable
@@ -181,7 +182,7 @@ def test_full_quota_is_not_reported_as_a_missing_permission(api, memory):
             },
             id="pod",
         ),
-        pytest.param({"JOB_ID": "1", "AWX_HOST": "awx", "SELFHEAL_CLUSTER_AWX_LAUNCH": '{"is_trial": true}'}, id="AWX"),
+        pytest.param({"JOB_ID": "1", "AWX_HOST": "awx", CONTEXT_VARIABLE: '{"launch": {"is_trial": true}}'}, id="AWX"),
     ],
 )
 def test_trial_writes_nothing_and_finds_out_whether_runs_can_write(api, memory, monkeypatch, variables):

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from .awx_job import AwxJob, current_awx_job, format_variables
+from .awx_job import AwxJob, format_variables
 
 _ADVICE = re.compile(
     r"""
@@ -23,18 +23,16 @@ _SURVEY_OF = {"for": "pause", "rolling_skip": "rolling", "rolling_leader_first":
 """The operation whose survey asks for a variable that messages advise."""
 
 
-def adapt_advice(value: Any) -> Any:
+def adapt_advice(value: Any, job: AwxJob | None) -> Any:
     """In an AWX job, return a copy of a result whose messages say how to pass the variables that they advise."""
-    return _adapt(value, job) if (job := current_awx_job()) else value
-
-
-def _adapt(value: Any, job: AwxJob) -> Any:
+    if not job:
+        return value
     if isinstance(value, str):
         return _ADVICE.sub(partial(_reword, job), value) if " " in value else value
     if isinstance(value, Mapping):
-        return {key: _adapt(item, job) for key, item in value.items()}
+        return {key: adapt_advice(item, job) for key, item in value.items()}
     if isinstance(value, list | tuple):
-        return [_adapt(item, job) for item in value]
+        return [adapt_advice(item, job) for item in value]
     return value
 
 

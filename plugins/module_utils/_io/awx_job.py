@@ -4,7 +4,6 @@
 """The AWX job in which a run takes place, and how messages name it and its templates."""
 
 import json
-import os
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
@@ -16,7 +15,6 @@ USE_STATE_OF_SCHEDULE = (
     "template, and add topology_memory: kubernetes://<schedule_awx_state_namespace> to the template's variables. "
     "If the schedule has its state on a volume, add only topology_memory: <schedule_memory_path>"
 )
-_LAUNCH_VARIABLE = "SELFHEAL_CLUSTER_AWX_LAUNCH"
 
 
 class AwxJob(NamedTuple):
@@ -27,7 +25,6 @@ class AwxJob(NamedTuple):
     ``templates``: the templates that the role ``schedule`` has created, by operation.
     ``workflow``: the name of the workflow that launched the job, if one did.
     ``is_trial``: whether the job is the trial of the role ``schedule``.
-    ``needs_lasting_state``: whether the current task may change a cluster only with a state that outlives the job.
     """
 
     id: str
@@ -37,7 +34,6 @@ class AwxJob(NamedTuple):
     templates: Mapping[str, str] | None = None
     workflow: str = ""
     is_trial: bool = False
-    needs_lasting_state: bool = False
 
     @property
     def name(self) -> str:
@@ -80,38 +76,18 @@ def format_variables(argument: str) -> str:
     return argument if argument.startswith("{") else json.dumps({name: value}, ensure_ascii=False)
 
 
-def export_awx_launch(variables: Mapping[str, Any]) -> None:
-    """Copy how the job was launched from its extra variables to the environment, where modules can read it."""
+def read_launch(variables: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fields of an ``AwxJob`` that the job's extra variables give."""
     if "awx_job_launch_type" not in variables:
-        return
+        return {}
     templates = variables.get(TEMPLATES_VARIABLE)
     # The slices of a job are the jobs of a workflow.
     launch_types = (variables["awx_job_launch_type"], variables.get("awx_workflow_job_launch_type"))
-    launch = {
+    return {
         "is_scheduled": "scheduled" in launch_types,
-        "user": variables.get("awx_user_name", ""),
-        "template": variables.get("awx_job_template_name", ""),
+        "user": str(variables.get("awx_user_name") or ""),
+        "template": str(variables.get("awx_job_template_name") or ""),
         "templates": dict(templates) if isinstance(templates, Mapping) else None,
-        "workflow": variables.get("awx_workflow_job_name", ""),
+        "workflow": str(variables.get("awx_workflow_job_name") or ""),
         "is_trial": "__schedule_trial" in variables,
     }
-    os.environ[_LAUNCH_VARIABLE] = json.dumps(launch, default=str)
-
-
-def require_lasting_state() -> None:
-    """Let this process and its modules change a cluster only with a lasting state, or with ``memory: false``.
-
-    Call this after :func:`export_awx_launch`. It has no effect outside AWX, or in the jobs of the role ``schedule``,
-    which checks their state when it installs them.
-    """
-    if (job := current_awx_job()) and not job.templates:
-        launch = json.loads(os.environ.get(_LAUNCH_VARIABLE, "{}"))
-        os.environ[_LAUNCH_VARIABLE] = json.dumps({**launch, "needs_lasting_state": True})
-
-
-def current_awx_job() -> AwxJob | None:
-    """Return the job that runs this process, or None outside AWX."""
-    variables = os.environ
-    if not (variables.get("JOB_ID") and (variables.get("AWX_HOST") or variables.get("AWX_PRIVATE_DATA_DIR"))):
-        return None
-    return AwxJob(variables["JOB_ID"], **json.loads(variables.get(_LAUNCH_VARIABLE, "{}")))

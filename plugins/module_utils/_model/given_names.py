@@ -12,14 +12,10 @@ from .errors import OptionError
 from .names import abbreviate_names, natural_sorted
 lazy from .machines import Identity
 
-HOSTS_VARIABLE = "SELFHEAL_CLUSTER_NAMED_HOSTS"
-"""In this environment variable, the controller describes the inventory hosts that a task's options may name.
-
-Its JSON maps a machine to its names, and a host that stands for a discovered node to the name of that node.
-"""
-
 type Machines = Mapping[str, Sequence[str]]
 """For each inventory host, the address to which Ansible connects, and then its other names."""
+type NamedHosts = Mapping[str, list[str] | str]
+"""The inventory hosts that a task may name: the names of each machine, or the node for which a host stands."""
 
 
 class KnownNames(NamedTuple):

@@ -8,6 +8,7 @@ from typing import Any
 
 from .._config.argument_spec import TOPOLOGY_SPEC
 from .._config.topology import parse_topology_for_state
+from .._io.run_context import RunContext
 from .._model.roster import PERSON
 from .._state.topology_state import open_state
 lazy from .._state.events.event_queue import EventQueue
@@ -21,17 +22,17 @@ _EARLY_FAILURE = "the run failed before it read the cluster. Its output has the 
 
 
 def open_queue(
-    params: Mapping[str, Any], holder: str, timeout: float, has_failed_early: bool, loops: bool = False
+    params: Mapping[str, Any], context: RunContext, holder: str, timeout: float, failed_early: bool, loops: bool = False
 ) -> EventQueue:
     """Return the topology's queue of events.
 
-    :param has_failed_early: whether the run has failed, and may not have got far enough to store that event.
+    :param failed_early: whether the run has failed, and may not have got far enough to store that event.
     :raises OptionError: the options that locate the state are invalid.
     """
     topology = parse_topology_for_state(params)
-    state = open_state(topology, params["memory"], converges=True, cluster_file=params["cluster_file"])
+    state = open_state(topology, params["memory"], context=context, converges=True, cluster_file=params["cluster_file"])
     hook_id = params["hook_id"] or ""
-    if has_failed_early:
+    if failed_early:
         state.events.has_hook, state.events.hook_id = True, hook_id
         state.events.record_failure(_EARLY_FAILURE)
     queue = EventQueue if loops else SingleRunQueue

@@ -6,7 +6,6 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from .._io.awx_job import current_awx_job
 from .._model.harm import BrokenPath
 from .._model.nodes import Discovery
 from .._model.observation import Observation
@@ -57,7 +56,7 @@ def read_gates(
 def read_absence_evidence(state: TopologyState, discovery: Discovery, observation: Observation) -> AbsenceEvidence:
     """Return what the state knows about the members that the source omits."""
     store, stored, copies, now = state.store, state.store.state, state.copies, state.store.clock()
-    job, table = current_awx_job(), observation.member_table
+    job, table = state.context.awx, observation.member_table
     # A preview must refuse what the schedule refuses, because it proposes only refused members.
     is_schedule = copies.copy.is_unattended or bool(job and job.is_preview)
     of_other_lists, unknown = copies.find_foreign_members(discovery, observation) if is_schedule else ({}, frozenset())

@@ -3,13 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the machines of a cluster's members, and looks up the host names that this needs."""
 
-import json
-import os
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from .._io.net import resolve_hosts
-from .._model.given_names import HOSTS_VARIABLE, KnownNames
+from .._model.given_names import KnownNames, NamedHosts
 from .._model.machines import Identity, group_by_machine, identify_members, match_machines
 from .._model.nodes import Discovery
 from .._model.observation import Observation
@@ -53,15 +51,14 @@ async def find_machines(
 
 
 async def read_known_names(
-    nodes: Iterable[str], discovery: Discovery, observation: Observation, by_first_label: bool = True
+    nodes: Iterable[str], named: NamedHosts, discovery: Discovery, observation: Observation, by_first_label: bool = True
 ) -> KnownNames:
-    """Return the names of these nodes, including those of the hosts in ``HOSTS_VARIABLE``."""
-    described = json.loads(os.environ.get(HOSTS_VARIABLE) or "{}")
-    machines = {host: names for host, names in described.items() if isinstance(names, list)}
+    """Return the names of these nodes, including those of the named hosts."""
+    machines = {host: names for host, names in named.items() if isinstance(names, list)}
     identities = identify_members(nodes, discovery.nodes, observation)
     hosts = (await find_machines(identities, machines, by_first_label)).hosts if machines else {}
-    for host, node in described.items():
-        if host not in machines and node in identities:
+    for host, node in named.items():
+        if isinstance(node, str) and node in identities:
             identities[node] = identities[node]._replace(names=(*identities[node].names, host))
     return KnownNames(identities, machines, hosts, list_labels(observation))
 

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding
+from .._model.given_names import NamedHosts
 from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
 from .._model.observation import Observation
@@ -45,8 +46,8 @@ class NamedMembers:
         }
         if absent := [given for given, members in found.items() if not members]:
             ever_seen = discovery.names | self._state.run_log.read_known_names()
-            new = [given for given in absent if given not in ever_seen]
-            by_host = await _find_by_other_names(new, ever_seen, discovery, observation)
+            new, named = [given for given in absent if given not in ever_seen], self._state.context.named_hosts
+            by_host = await _find_by_other_names(new, ever_seen, named, discovery, observation)
             for given in new:
                 if members := by_host.get(given) or self._find_by_former_host(given, discovery, observation):
                     by_host[given] = members
@@ -94,7 +95,7 @@ class NamedMembers:
 
 
 async def _find_by_other_names(
-    names: Sequence[str], ever_seen: Set[str], discovery: Discovery, observation: Observation
+    names: Sequence[str], ever_seen: Set[str], named: NamedHosts, discovery: Discovery, observation: Observation
 ) -> dict[str, list[str]]:
     """Return the members that each known address or inventory host stands for: none if its node has left.
 
@@ -102,7 +103,7 @@ async def _find_by_other_names(
     """
     if not names:
         return {}
-    known = await read_known_names({*discovery.names, *observation.members}, discovery, observation, False)
+    known = await read_known_names({*discovery.names, *observation.members}, named, discovery, observation, False)
     found = {}
     for given in names:
         nodes = known.find(given)
@@ -120,6 +121,6 @@ async def _find_by_other_names(
             )
         found[given] = list(nodes)
     if rest := [given for given in names if not known.find(given)]:
-        former = await read_known_names([one for one in ever_seen if "@" in one], discovery, observation, False)
+        former = await read_known_names([one for one in ever_seen if "@" in one], named, discovery, observation, False)
         found |= {given: [] for given in rest if former.find(given)}
     return found

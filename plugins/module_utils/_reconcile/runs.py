@@ -12,6 +12,7 @@ from .._drivers.base import Driver
 from .._drivers.registry import create_driver
 from .._io.net import parse_ip_literal, resolve_host
 from .._io.request_guard import report_request
+from .._io.run_context import BY_HAND
 from .._io.signals import cancel_on_signal
 from .._io.threads import to_thread
 from .._model.errors import OptionError, RoundAborted, RoundError, RunInterrupted, UnreachableError
@@ -42,7 +43,7 @@ def inspect_cluster(
     :param node: the node to explain in the result key ``story``: its name, host or address, or its name in the source.
     :raises RoundError: discovery failed, or no desired node answered.
     """
-    record = RunRecord(topology.name, full)
+    record, context = RunRecord(topology.name, full), state.context if state else BY_HAND
     explanation: dict[str, NodeExplanation] = {}
 
     async def inspect_and_explain(reconciler: Reconciler) -> None:
@@ -53,9 +54,9 @@ def inspect_cluster(
             if node and plan and record.discovery:
                 phases = reconciler.driver.phases
                 strategy = " + ".join(dict.fromkeys(one.strategy for one in topology.source.parts))
-                seen = record.observation
-                known = await read_known_names({*record.discovery.names, *seen.members}, record.discovery, seen)
-                snapshot = RunSnapshot(strategy, phases, record.discovery, seen, plan, known)
+                seen, named = record.observation, context.named_hosts
+                known = await read_known_names({*record.discovery.names, *seen.members}, named, record.discovery, seen)
+                snapshot = RunSnapshot(strategy, phases, record.discovery, seen, plan, known, context.awx)
                 explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
     def build_result() -> ModuleResult:

@@ -19,9 +19,6 @@ from .operations import verb_for_action
 lazy from .._model.observation import Observation  # a discovery needs neither of these
 lazy from .._planner.obstacles import Override
 
-REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
-"""A playbook sets this environment variable to signal to modules that it will print a report."""
-
 _CODES: Mapping[str, Code | Reason] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
 _IN_EVERY_REPORT = (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT, *SCHEDULE_CODES)
 

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from .._drivers.base import ConnectionPhase
-from .._io.awx_job import current_awx_job
+from .._io.awx_job import AwxJob
 from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
 from .._model.findings import NO_ANSWER_CODES
@@ -54,6 +54,7 @@ class RunSnapshot(NamedTuple):
     observation: Observation
     plan: Plan
     known: KnownNames | None = None
+    awx: AwxJob | None = None
 
 
 def matching_nodes(
@@ -129,7 +130,7 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: str | None) -
     yield _explanation_line("address", " is ".join(filter(None, (_display_address(name, node), resolved))), None)
     planned = [action for action in plan.actions if name in (action.node, action.observer)]
     own = [action for action in planned if action.node == name] or planned
-    advice = _choose_advice(node is not None, why, own, snapshot.phases)
+    advice = _choose_advice(node is not None, why, own, snapshot)
     failure = replace(why, remedy="") if why and why.remedy == advice[0] else why
     yield from _connection_phase_lines(name, failure, snapshot.phases, observed)
     yield from _peer_link_lines(name, observed) if observed.peer_lists else ()
@@ -213,10 +214,8 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
     return f"{word}: {first.detail or first.reason}"
 
 
-def _choose_advice(
-    listed: bool, why: Unreachable | None, actions: Sequence[Action], phases: Sequence[ConnectionPhase]
-) -> Advice:
-    failed = _failed_connection_phase(why, phases)
+def _choose_advice(listed: bool, why: Unreachable | None, actions: Sequence[Action], snapshot: RunSnapshot) -> Advice:
+    failed, job = _failed_connection_phase(why, snapshot.phases), snapshot.awx
     # If the connect is refused for another reason, that is the real cause, as with a member that must be started.
     if listed and failed and any(action.refused == CONNECT and action.reason != Reason.NO_ANSWER for action in actions):
         return "see the reason on the 'plan' line above", REFUSED
@@ -227,7 +226,6 @@ def _choose_advice(
     belongs = "" if listed else "if the node belongs in the cluster, add it to the source; otherwise "
     if actions[0].kind in (REFUSE, KEEP):
         return f"{belongs}see the reason on the 'plan' line above", REFUSED
-    job = current_awx_job()
     return belongs + (job.describe_converge() if job else "run the playbook selfheal.cluster.converge"), CONVERGE
 
 

@@ -5,6 +5,7 @@
 
 from dataclasses import replace
 
+from .._io.run_context import RunContext
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
@@ -19,7 +20,6 @@ from .rules.cluster import must_be_durable
 from .rules.readings import ClusterReading, Extras, Run, SourceReading, Stage
 from .rules.timers import open_counter
 from .storage.identity import hash_topology_on_any_controller
-from .storage.jobs import RunContext
 from .storage.store import StateStore
 
 _NO_EXTRAS = Extras()

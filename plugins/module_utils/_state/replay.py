@@ -47,11 +47,9 @@ class Replay:
         self._next += 1
         return cast(T, self.learned[self._next - 1])
 
-    def open_state(self, topology: Topology, memory: str | None, converges: bool, file: str | None) -> TopologyState:
+    def open_state(self, topology: Topology, memory: str | None, **options: Any) -> TopologyState:
         """Open the topology's state so that every access goes through this cache."""
-        state = open_state(
-            topology, memory, converges=converges, cluster_file=file, wrap=lambda one: _ReplayedBackend(self, one)
-        )
+        state = open_state(topology, memory, wrap=lambda one: _ReplayedBackend(self, one), **options)
         if state.store.clock is clock.now:  # there is no back end
             state.store.clock = lambda: ClockReading._make(self.run_once_and_cache(lambda: [*clock.now()]))
         return state

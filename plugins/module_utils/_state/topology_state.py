@@ -4,10 +4,10 @@
 """The entry point to all the state that is kept between the runs of one topology."""
 
 import logging
-import os
 from collections.abc import Callable, Sequence
 
-from .._io.awx_job import USE_STATE_OF_SCHEDULE, current_awx_job
+from .._io.awx_job import USE_STATE_OF_SCHEDULE
+from .._io.run_context import BY_HAND, RunContext
 from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.nodes import Discovery
@@ -33,13 +33,7 @@ from .safeguards.prune_budget import PruneBudget
 from .storage.backend import Lock, StateBackend, StateError
 from .storage.clock import ClockReading, iso_time, now
 from .storage.directory import check_free_space
-from .storage.jobs import (
-    SCHEDULE_VARIABLE,
-    RunContext,
-    detect_run_context,
-    ends_with_container,
-    is_trial,
-)
+from .storage.jobs import ends_with_container
 from .storage.known_nodes import KnownNode, KnownNodes
 from .storage.known_schedules import describe_for_record
 from .storage.location import StateLocation, describe_unseen_maintenance, locate_state, turns_state_off
@@ -49,7 +43,6 @@ from .storage.store import StateStore
 lazy from .storage.definitions import read_definition
 
 _NO_STATE = "This run shares no state with earlier or later runs, so policy.max_prune counts only its own prunes"
-_BY_HAND = RunContext()
 _ONLY_COPY = ProjectCopy()
 
 log = logging.getLogger(__name__)
@@ -75,15 +68,15 @@ class TopologyState:
         topology: Topology,
         backend: StateBackend | None = None,
         lock_timeout: float = 0.0,
-        context: RunContext = _BY_HAND,
+        context: RunContext = BY_HAND,
         clock: Callable[[], ClockReading] = now,
         copy: ProjectCopy = _ONLY_COPY,
     ) -> None:
         self.findings: list[Finding] = []
-        self.lock_timeout = lock_timeout
+        self.lock_timeout, self.context = lock_timeout, context
         self.converges = self.must_last = self.would_last = False
         self.tried_memory: str | None = None
-        self.store = StateStore(topology.name, backend, clock, self.warn)
+        self.store = StateStore(topology.name, backend, clock, self.warn, context)
         self.why_temporary = self._describe_temporary_state(backend, context.job)
         self.lock = backend.create_lock() if backend else Lock()
         self.copies = ProjectCopies(self.store, topology, copy)
@@ -91,7 +84,7 @@ class TopologyState:
         self.schedule = ScheduleHealth(self.store, context.is_scheduled)
         self.recorder = Recorder(self.store, topology, context, self.copies)
         self.claims = OtherTopologyNodeFinder(topology, backend, self.store, self.warn)
-        self.pause = PauseSwitch(self.store, ListedCluster(topology, None), [backend] if backend else [])
+        self.pause = PauseSwitch(self.store, ListedCluster(topology, None, context), [backend] if backend else [])
         self.holds = Holds(self.store)
         self.maintenance = MaintenanceRecords(self.store)
         self.prune_budget = PruneBudget(self.store)
@@ -176,6 +169,7 @@ def open_state(
     memory: str | None,
     lock_timeout: float = 0.0,
     *,
+    context: RunContext | None = None,
     converges: bool = False,
     loops: bool = False,
     cluster_file: str | None = None,
@@ -184,12 +178,13 @@ def open_state(
 ) -> TopologyState:
     """Open a topology's state at the place that the option ``memory`` selects. If it is unusable, warn and continue.
 
+    :param context: the default has only the facts in the environment of this process.
     :param converges: whether the run may change the cluster. Only such a run counts as a run of a schedule.
     :param loops: whether the run is a loop, whose timers need no later job.
     :param cluster_file: the path of the file that defines the topology.
     :raises OptionError: the option is an invalid URL.
     """
-    cluster = ListedCluster(topology, cluster_file)
+    cluster = ListedCluster(topology, cluster_file, context)
     try:
         location = locate_state(memory, topology, clock, cluster)
         findings = findings_with_code(Code.STATE_NOT_SHARED, *location.warnings)
@@ -197,20 +192,19 @@ def open_state(
         location, findings = StateLocation(None), (error.to_finding(_NO_STATE),)
     backend = location.backend and wrap(location.backend)
     neighbours = [backend, *(other for other, _place in location.alternatives)] if backend else []
-    job, is_scheduled = detect_run_context()
-    awx_job, is_off = current_awx_job(), memory is not None and turns_state_off(memory)
-    must_last = bool(awx_job and awx_job.needs_lasting_state and not is_off)
-    context = RunContext("" if loops and not must_last else job, converges and is_scheduled)
-    copy = identify_copy(cluster_file, is_scheduled, loops)
-    state = TopologyState(topology, backend, lock_timeout, context, clock, copy)
-    if is_trial():
+    context, is_off = cluster.context, memory is not None and turns_state_off(memory)
+    must_last = bool(context.awx and context.needs_lasting_state and not is_off)
+    copy, job = identify_copy(cluster_file, context, loops), "" if loops and not must_last else context.job
+    counted = context._replace(job=job, is_scheduled=converges and context.is_scheduled)
+    state = TopologyState(topology, backend, lock_timeout, counted, clock, copy)
+    if context.is_trial:
         if state.store.is_foreign:  # every scheduled run would fail
             raise StateError(state.store.problem)
         state = _copy_state_for_trial(state, topology, copy)
         state.pause, state.tried_memory = PauseSwitch(state.store, cluster, neighbours), memory
-        may_lack_volume = bool(job) and not awx_job and not (backend and backend.is_remote)
+        may_lack_volume = bool(context.job) and not context.awx and not (backend and backend.is_remote)
         if not may_lack_volume and (backend or memory is not None):
-            for finding in _check_place(backend, memory is None) if backend else findings:
+            for finding in _check_place(backend, memory is None, context.schedule) if backend else findings:
                 state.warn(finding)
         return state
     state.pause, state.converges = PauseSwitch(state.store, cluster, neighbours), converges
@@ -224,9 +218,8 @@ def open_state(
     return state
 
 
-def _check_place(backend: StateBackend, is_default: bool) -> list[Finding]:
+def _check_place(backend: StateBackend, is_default: bool, schedule: str) -> list[Finding]:
     """Return why scheduled runs could not use the state. Nothing is written."""
-    schedule = os.environ.get(SCHEDULE_VARIABLE)
     try:
         is_in_home = backend.location.startswith((f"{HOMES}-{schedule}/", f"{HOMES}/{schedule}/"))
         if not backend.is_remote and (is_default or is_in_home):  # the role creates these after the trial
@@ -241,7 +234,7 @@ def _check_place(backend: StateBackend, is_default: bool) -> list[Finding]:
 
 def _copy_state_for_trial(opened: TopologyState, topology: Topology, copy: ProjectCopy) -> TopologyState:
     """Return a state without a back end, which has only the stored lists, names and pause."""
-    state = TopologyState(topology, copy=copy)
+    state = TopologyState(topology, context=opened.context._replace(job="", is_scheduled=False), copy=copy)
     state.would_last = opened.lasts
     own, stored = state.store.state, opened.store.state
     own.node_lists, own.aliases, own.pause = stored.node_lists, stored.aliases, stored.pause

@@ -120,7 +120,7 @@ class PlayRunner:
     def _build_request(self, host: TopologyDefinition, added: Mapping[str, Any], check_mode: bool) -> CommandRequest:
         target = Target(host.name, is_local=True, becomes=False, is_plain=True)  # see _can_share_process
         job = prepare(host.caller, host, self._command.spec, added, target)
-        return build_validated_request(job.arguments, self._command.spec, check_mode)
+        return build_validated_request(job.arguments, self._command.spec, check_mode, job.context)
 
     def _send_test_events(self) -> None:
         for host, hook in self._hooks_to_test:

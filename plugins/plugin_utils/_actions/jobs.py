@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns a topology and a task's options into a job, and runs jobs in one process. A single task is a fleet of one."""
 
-import json
 import os
 from collections.abc import Callable, Mapping
 from contextlib import nullcontext
@@ -12,8 +11,9 @@ from typing import Any, NamedTuple
 from ansible.utils.display import Display
 
 from ...module_utils._config.values import split_list_items
+from ...module_utils._io.run_context import RunContext
 from ...module_utils._model.aliases import nested_strings
-from ...module_utils._model.given_names import HOSTS_VARIABLE
+from ...module_utils._model.given_names import NamedHosts
 from ...module_utils._module import Command, CommandRequest
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.machines import describe_named_hosts
@@ -26,7 +26,8 @@ from .._topology.environment import environment_for_controller, keeping_state_di
 from .._topology.place import Place
 lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 
-_EXPORTED: set[str] = set()
+_NAMED_HOSTS: dict[frozenset[str], NamedHosts] = {}
+"""The topologies of a fleet share the process, and usually the names."""
 
 
 class Job(NamedTuple):
@@ -39,6 +40,7 @@ class Job(NamedTuple):
     topology: TopologyDefinition | None
     arguments: dict[str, Any]
     place: Place
+    context: RunContext
     environment: Mapping[str, str] | None = None
 
 
@@ -68,18 +70,17 @@ def build_job(
         arguments = with_absolute_events_file(with_controller_paths(arguments, directory), of_events)
     for warning in short_secret_warnings(spec, arguments):
         Display().warning(warning)
-    if "machines" not in spec:
-        _export_named_hosts(caller, arguments)
-    return Job(caller, topology, arguments, place, environment)
+    hosts = {} if "machines" in spec else _describe_named_hosts(caller, arguments)
+    return Job(caller, topology, arguments, place, caller.context._replace(named_hosts=hosts), environment)
 
 
-def _export_named_hosts(caller: Caller, arguments: Mapping[str, Any]) -> None:
+def _describe_named_hosts(caller: Caller, arguments: Mapping[str, Any]) -> NamedHosts:
     """Describe the inventory hosts that the options ``node`` and ``remove`` may name, for the module."""
     given = (one for option in ("node", "remove") for one in nested_strings(arguments.get(option)))
-    names = {name for name in split_list_items(given, at_blanks=False) if "@" not in name}
-    if names - _EXPORTED:  # the topologies of a fleet share the process, and usually the names
-        _EXPORTED.update(names)
-        os.environ[HOSTS_VARIABLE] = json.dumps(describe_named_hosts(_EXPORTED, caller.variables, caller.templar))
+    names = frozenset(name for name in split_list_items(given, at_blanks=False) if "@" not in name)
+    if names and names not in _NAMED_HOSTS:
+        _NAMED_HOSTS[names] = describe_named_hosts(names, caller.variables, caller.templar)
+    return _NAMED_HOSTS.get(names, {})
 
 
 def run_in_process(
@@ -99,7 +100,8 @@ def run_in_process(
     """
     dispatchers = {}
     for key, topology in loops.items():
-        if log_file and (dispatcher := prepare_hooks_of_loop(topology, log_file)):
+        context = requests[key].context if key in requests else caller.context
+        if log_file and (dispatcher := prepare_hooks_of_loop(topology, context, log_file)):
             dispatchers[key], dispatcher.has_failed_early = dispatcher, key not in requests
     files = filter(None, (one.params.get("events_file") for one in requests.values()))
     events = follow_event_files([log_file, *files], observe) if log_file else nullcontext()

@@ -8,7 +8,6 @@ directly. This saves about a second of packing and starting the module. Otherwis
 """
 
 import fcntl
-import os
 import tempfile
 from collections.abc import Generator, Mapping
 from contextlib import contextmanager, nullcontext
@@ -24,12 +23,10 @@ from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER
 from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._drivers import registry as drivers
-from ...module_utils._io.awx_job import export_awx_launch
-from ...module_utils._model.given_names import HOSTS_VARIABLE
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
-from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
-from ...module_utils._state.storage.jobs import export_inventories
+from ...module_utils._results.findings import warnings_beside_report
 from .._inventory.source_options import TopologyError
 from .._inventory.vars_from import list_kept_topologies
 from .._runner.event_tail import follow_event_files
@@ -77,8 +74,6 @@ class ModuleAction(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         super().run(tmp, task_vars)
-        export_awx_launch(task_vars or {})
-        export_inventories(task_vars or {})
         return self._run_task(Caller.of(self._task, task_vars or {}, self._templar, self.kind))
 
     def _run_task(self, caller: Caller) -> Result:
@@ -179,8 +174,9 @@ class ModuleAction(ActionBase):
         takes_turns = topology and topology.is_in_other_play and "duration" in self.command.spec and not is_loop
         with _waiting_for_other_hosts(topology.name) if topology and takes_turns else nullcontext():
             if job.place.is_in_process:
+                context = read_run_context(added={**(job.environment or {}), **job.context.to_environment()})
                 try:
-                    request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
+                    request = build_validated_request(arguments, self.command.spec, self._task.check_mode, context)
                 except (TypeError, ValueError, TopologyError) as error:
                     if not job.place.is_on_target:  # otherwise the module reports it in Ansible's usual words
                         return {"failed": True, "msg": str(error)}
@@ -192,7 +188,7 @@ class ModuleAction(ActionBase):
                         result["warnings"] = warnings_beside_report(name, result, result["warnings"])
                     return result
             for one in loops.values():
-                prepare_hooks_of_loop(one, "", is_in_process=False)
+                prepare_hooks_of_loop(one, job.context, "", is_in_process=False)
             with follow_event_files([arguments["events_file"]], observe) if log_file else nullcontext():
                 return self._execute_as_module(job, arguments)
 
@@ -202,9 +198,9 @@ class ModuleAction(ActionBase):
             self._connection.become = None
         environment = list(self._task.environment or ()) if job.environment is None else [job.environment]
         # Ansible takes the warnings of a module before they could be filtered here.
-        environment += [{REPORTED_VARIABLE: "1"}] if self._is_reported(job.caller) else []
-        environment += [{HOSTS_VARIABLE: os.environ[HOSTS_VARIABLE]}] if HOSTS_VARIABLE in os.environ else []
-        self._task.environment = environment
+        context = job.context._replace(is_reported=self._is_reported(job.caller))
+        context = context if job.place.is_local else context._replace(inventories=())  # paths on the controller
+        self._task.environment = [*environment, *filter(None, [context.to_environment()])]
         variables = cast(Result, job.caller.variables)
         with self._reporter.running_module() if self._reporter else nullcontext(), stop_module_on_interrupt():
             result: Result = self._execute_module(

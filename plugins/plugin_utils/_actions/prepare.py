@@ -9,7 +9,6 @@ from typing import Any
 
 from ansible.module_utils.common.validation import check_type_dict
 
-from ...module_utils._io.awx_job import current_awx_job, require_lasting_state
 from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.source_options import TopologyError
 from .._topology.agreement import describe_disagreement
@@ -60,7 +59,7 @@ def prepare(
         if problem := describe_disagreement(topology, settings):
             raise TopologyError(problem)
     if is_in_inventory and not (caller.is_in_our_playbook or caller.kind is Kind.ROLLING):
-        require_lasting_state()
+        job = job._replace(context=job.context.requiring_lasting_state())
     return job if is_in_inventory or is_read_only else _with_state_of_namesake(job, target)
 
 
@@ -112,4 +111,4 @@ def _is_same_memory(topology: TopologyDefinition, memory: Any) -> bool:
     if own is not None:
         return str(memory) == str(own)
     # The topology may use the memory that a schedule was installed with. An AWX job has none that it could overlook.
-    return not turns_state_off(str(memory)) or bool(current_awx_job())
+    return not turns_state_off(str(memory)) or bool(topology.caller.context.awx)

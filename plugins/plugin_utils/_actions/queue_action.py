@@ -30,7 +30,7 @@ class QueueAction(ModuleAction):
             return {"changed": False}
         arguments = {option: value for option, value in self._task.args.items() if option in spec}
         arguments |= {**found, "holder": name_holder(os.getppid(), caller.host if topology.is_in_other_play else "")}
-        if arguments["step"] == "next" and not has_time_for_event():
+        if arguments["step"] == "next" and not has_time_for_event(caller.context):
             arguments["step"] = "finish"
         result = self._run_job(build_job(caller, topology, spec, {}, place, arguments))
         if "event" in result:

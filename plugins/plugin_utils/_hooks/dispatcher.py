@@ -86,8 +86,9 @@ class Dispatcher:
         self._has_work = True
         self._woken.set()
 
-    def end_soon(self, is_urgent: bool) -> bool:
+    def end_soon(self, is_interrupted: bool) -> bool:
         """Let the thread deliver the last events for a limited time. Return whether it is still running."""
+        is_urgent = is_interrupted or self._request.context.is_scheduled
         self._deadline = min(self._deadline, time.monotonic() + (_LAST_SECONDS if is_urgent else self._hook.timeout))
         self._woken.set()
         return self._thread.is_alive()
@@ -125,8 +126,10 @@ class Dispatcher:
         is_first = not self._queue
         if not self._queue or self.has_failed_early:
             has_failed, self.has_failed_early = self.has_failed_early, False
-            holder = name_holder(os.getpid())
-            self._queue = open_queue(self._request.params, holder, self._hook.timeout, has_failed, loops=True)
+            holder, request = name_holder(os.getpid()), self._request
+            self._queue = open_queue(
+                request.params, request.context, holder, self._hook.timeout, has_failed, loops=True
+            )
         return self._deliver_from(self._queue, is_first)
 
     def _deliver_from(self, queue: EventQueue, is_first: bool) -> float | None:

@@ -13,11 +13,11 @@ from ansible import constants as C
 from ansible.errors import AnsibleError
 
 from ...module_utils._config.topology import discovery_options_with_defaults
+from ...module_utils._io.run_context import RunContext
 from ...module_utils._model.findings import Code
 from ...module_utils._model.nodes import COMPLETE
 from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
 from ...module_utils._state.events.backlog import new_event
-from ...module_utils._state.storage.jobs import detect_run_context
 from .._runner.interruption import is_interrupted
 from .._topology.arguments import build_arguments, build_validated_request
 from .._topology.definition import TopologyDefinition
@@ -66,10 +66,10 @@ def find_queue_arguments(topology: TopologyDefinition, given: Mapping[str, Any])
     return {}
 
 
-def has_time_for_event() -> bool:
+def has_time_for_event(context: RunContext) -> bool:
     """Return False if this playbook should leave the remaining events to the next run."""
     first = Path(C.DEFAULT_LOCAL_TMP, "first-event")
     with suppress(FileExistsError):
         first.touch(exist_ok=False)
     is_late = is_interrupted() or time.time() - first.stat().st_mtime > _SECONDS_IN_SCHEDULED_RUN
-    return not (is_late and detect_run_context().is_scheduled)
+    return not (is_late and context.is_scheduled)

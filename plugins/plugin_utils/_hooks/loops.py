@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides how the hooks of a loop are run, and says so when the loop starts."""
 
+from ...module_utils._io.run_context import RunContext
 from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
 from .._inventory.cluster_file import describe_late_hooks
 from .._inventory.controller_paths import with_controller_paths
@@ -22,7 +23,9 @@ _AS_MODULE = (
 )
 
 
-def prepare_hooks_of_loop(topology: TopologyDefinition, log_file: str, is_in_process: bool = True) -> Dispatcher | None:
+def prepare_hooks_of_loop(
+    topology: TopologyDefinition, context: RunContext, log_file: str, is_in_process: bool = True
+) -> Dispatcher | None:
     """Warn of the hooks that run only when the loop ends. Return the dispatcher if ``on_event`` can run at once."""
     variables, task = topology.variables, topology.caller.task
     options = RoleOptions(variables, topology.resolve)
@@ -43,5 +46,5 @@ def prepare_hooks_of_loop(topology: TopologyDefinition, log_file: str, is_in_pro
         )
     ):
         return None
-    request = build_validated_request(with_controller_paths(arguments, topology.directory), QUEUE_SPEC, False)
+    request = build_validated_request(with_controller_paths(arguments, topology.directory), QUEUE_SPEC, False, context)
     return Dispatcher(hook, CommandLine(topology), request, log_file)

@@ -70,7 +70,7 @@ def find_named_machines(names: Iterable[str], machines: Mapping[str, list[str]])
 
 
 def describe_named_hosts(names: Collection[str], variables: Mapping[str, Any], templar: Templar) -> dict[str, Any]:
-    """Return the value for ``HOSTS_VARIABLE``: the hosts with these names, and the others at their addresses."""
+    """Return the ``NamedHosts``: the hosts with these names, and the others at their addresses."""
     machines = describe_machines(variables["groups"]["all"], variables, templar)
     named = find_named_machines(names, machines)
     addresses, others = {own[0] for own in named.values()}, {one for own in named.values() for one in own}

@@ -11,7 +11,7 @@ from functools import cache
 from ansible import context
 from ansible.parsing.vault import PromptVaultSecret, VaultSecretsContext
 
-from ...module_utils._state.storage.jobs import SCHEDULE_VARIABLE
+from ...module_utils._io.run_context import SCHEDULE_VARIABLE
 
 _VAULT_ERRORS = ("no vault secrets", "undecryptable", "vault password must be specified")
 MEMORY_DIRECTORY = "/dev/shm"  # noqa: S108 - tempfile creates a private file there

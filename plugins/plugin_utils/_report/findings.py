@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
-from ...module_utils._io.awx_job import current_awx_job
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code, Finding
 from ...module_utils._model.reasons import Reason, Verdict
@@ -111,7 +111,7 @@ def _advise_on_wait(row: ActionRow, names: set[str], result: TopologyResult) -> 
     if (
         row.reason != Reason.NOT_YET
         or not is_deploy
-        or current_awx_job()
+        or read_run_context().awx
         or not names.issubset(result.data["removable"])
     ):
         return ""

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from ...module_utils._io.awx_job import current_awx_job
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
 from ...module_utils._io.version import COLLECTION_VERSION
 from ...module_utils._model.findings import Code
@@ -110,7 +110,7 @@ def resume_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]
 
 def describe_resume(paused: Sequence[str], variables: Mapping[str, Any]) -> Iterator[TableLine]:
     """Yield the command that ends the pauses of these topologies. AWX has its own templates for that."""
-    if paused and not current_awx_job():
+    if paused and not read_run_context(variables).awx:
         words = [*inventory_arguments(variables), "--limit", ",".join(paused), "selfheal.cluster.pause", "-e", "for=0"]
         is_set = any(variables["hostvars"].raw_get(one).get("topology_paused_until") for one in paused)
         how = f"{'delete paused_until from the topology, and ' * is_set}run: {shlex.join(['ansible-playbook', *words])}"
@@ -129,7 +129,7 @@ def _describe_purpose(override: OverrideResult, result: TopologyResult) -> str:
 
 
 def _describe_removal(keys: Sequence[str], result: TopologyResult, variables: Mapping[str, Any]) -> str:
-    job = current_awx_job()
+    job = read_run_context(variables).awx
     if job and job.awaits_approval and set(keys).issubset(propose_removals(result, variables)):
         return "approve the request that this workflow makes next"
     return _describe_run(result.topology, variables, f"converge_remove={','.join(keys)}", "remove")
@@ -137,7 +137,7 @@ def _describe_removal(keys: Sequence[str], result: TopologyResult, variables: Ma
 
 def _describe_run(topology: str, variables: Mapping[str, Any], extra: str, operation: str) -> str:
     """Return the instruction to run ``converge`` once. ``operation`` names the AWX template for that, if one exists."""
-    if job := current_awx_job():
+    if job := read_run_context(variables).awx:
         return job.describe_converge(topology, operation, extra)
     words = ["--limit", topology, "selfheal.cluster.converge", *(("-e", extra) if extra else ())]
     return f"run: {shlex.join(['ansible-playbook', *inventory_arguments(variables), *words])}"

@@ -12,8 +12,8 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
+from ...module_utils._io.run_context import SCHEDULE_VARIABLE
 from ...module_utils._state.storage.definitions import defines_topology
-from ...module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ...module_utils._state.storage.schedules import read_public_record
 
 _SCHEDULE = "schedule:"

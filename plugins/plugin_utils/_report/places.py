@@ -9,9 +9,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.machines import Identity, match_machines
 from ...module_utils._model.names import abbreviate_names
-from ...module_utils._state.storage.jobs import detect_run_context
 from .._inventory.cluster_file import TOPOLOGIES
 from .._inventory.extra_vars import own_variable_arguments
 from .._inventory.raw_text import is_cluster_file
@@ -34,7 +34,7 @@ class Project:
     def __init__(
         self, variables: Mapping[str, Any], describe_machines: Callable[[Sequence[str]], Mapping[str, Sequence[str]]]
     ) -> None:
-        self._variables = variables
+        self._variables, self._is_scheduled = variables, read_run_context(variables).is_scheduled
         self._describe_machines = describe_machines
 
     def locate(self, result: TopologyResult) -> Place:
@@ -42,7 +42,8 @@ class Project:
         sources = map(str, self._variables.get("ansible_inventory_sources", ()))
         used = (one for one in sources if os.path.realpath(one) == own or not is_cluster_file(one))
         return Place(
-            abbreviate_names(map(_shorten, used)), {} if result.data["source"]["pods"] else self._match(result)
+            abbreviate_names(_shorten(one, self._is_scheduled) for one in used),
+            {} if result.data["source"]["pods"] else self._match(result),
         )
 
     def _match(self, result: TopologyResult) -> dict[str, str]:
@@ -61,14 +62,15 @@ class Project:
 
 def inventory_arguments(variables: Mapping[str, Any]) -> Iterator[str]:
     """Yield the options that give a command the inventories of this run, and the variables that they may use."""
-    for source in variables.get("ansible_inventory_sources", ()):
-        yield from ("-i", _shorten(str(source)))
-    yield from () if detect_run_context().is_scheduled else own_variable_arguments()
+    context = read_run_context(variables)
+    for source in context.inventories:
+        yield from ("-i", _shorten(source, context.is_scheduled))
+    yield from () if context.is_scheduled else own_variable_arguments()
 
 
-def _shorten(source: str) -> str:
+def _shorten(source: str, is_scheduled: bool) -> str:
     """Return the path by which the user's project knows an inventory, also in the schedule's copy."""
-    if not (detect_run_context().is_scheduled and os.path.isabs(source)):
+    if not (is_scheduled and os.path.isabs(source)):
         return source.removeprefix(f"{os.getcwd()}/")
     path, directory = (_VOLUME_VERSION.sub("", os.path.realpath(one)) for one in (source, os.curdir))
     return os.path.relpath(path, directory)

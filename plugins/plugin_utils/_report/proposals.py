@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._config.values import split_list_items
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.plan import PRUNE
 from ...module_utils._model.reasons import Verdict
-from ...module_utils._state.storage.jobs import detect_run_context
 from .._inventory.escaping import escape_templates
 from .topology_result import TopologyResult
 
@@ -45,7 +45,7 @@ def propose_removals(result: TopologyResult, variables: Mapping[str, Any]) -> li
     """
     if named := _read_answer(variables):
         return list(dict.fromkeys(key for name in named for key in _find_unlisted(name, result)))
-    if not detect_run_context().is_scheduled:
+    if not read_run_context(variables).is_scheduled:
         return result.awaiting_approval
     # A schedule must not call a person for a member that will leave without one.
     if result.verdict == Verdict.CHANGING and not result.keeps_table:

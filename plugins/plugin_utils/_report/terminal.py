@@ -12,11 +12,11 @@ from ansible.errors import AnsibleActionFail
 from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
 
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.reasons import Verdict
 from ...module_utils._results.events import utc_now
-from ...module_utils._state.storage.jobs import detect_run_context
 from .check import Criteria, format_check_json, format_check_lines, omitted_from_check_line
 from .files import ReportFile
 from .footer import describe_resume, healing_lines, removal_lines, resume_lines, state_lines
@@ -72,7 +72,7 @@ def show_table(
         _warn_of_omitted_findings(topology_results, omitted_from_table)
     if Display().verbosity:
         lines = [*diagram_lines(topology_results), *lines]
-    elif _is_uneventful_scheduled_run(topology_results, lines):
+    elif read_run_context(variables).is_scheduled and _is_uneventful_run(topology_results, lines):
         lines = [TableLine(make_printable(f"{abbreviate_names(one.topology for one in topology_results)}: whole"))]
     print_lines(lines)
     if TRIAL_VARIABLE in variables:
@@ -86,9 +86,9 @@ def show_table(
     return write_files(topology_results, options, variables, check_mode)
 
 
-def _is_uneventful_scheduled_run(results: Sequence[TopologyResult], lines: Sequence[TableLine]) -> bool:
-    """Return True if a schedule that logs only summaries has nothing but a table of whole clusters."""
-    is_brief = detect_run_context().is_scheduled and C.DEFAULT_STDOUT_CALLBACK == "selfheal.cluster.summary"
+def _is_uneventful_run(results: Sequence[TopologyResult], lines: Sequence[TableLine]) -> bool:
+    """Return True if a run that logs only summaries has nothing but a table of whole clusters."""
+    is_brief = C.DEFAULT_STDOUT_CALLBACK == "selfheal.cluster.summary"
     return is_brief and len(lines) == len(results) + 1 > 1 and all(one.verdict == Verdict.WHOLE for one in results)
 
 

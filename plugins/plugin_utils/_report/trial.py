@@ -14,9 +14,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.findings import SCHEDULE_CODES, Code
 from ...module_utils._model.reasons import Reason, Verdict
-from ...module_utils._state.storage.jobs import detect_run_context
 from ...module_utils._state.storage.known_schedules import TRIAL_KEY
 from ...module_utils._state.storage.schedules import HOMES
 from .topology_result import TopologyResult
@@ -108,7 +108,7 @@ def find_outcome(results: Sequence[TopologyResult], table: Sequence[str], report
 
 def _is_unwritable(report: Path) -> bool:
     """A trial in a container may lack the schedule's volume, and a first trial on a host lacks the schedule's home."""
-    is_unknown = detect_run_context().job or str(report).startswith(HOMES)
+    is_unknown = read_run_context().job or str(report).startswith(HOMES)
     return not (is_unknown or os.access(report.resolve().parent, os.W_OK | os.X_OK))
 
 

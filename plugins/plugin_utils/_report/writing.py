@@ -13,7 +13,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 
 from ...module_utils._config.values import parse_duration
-from ...module_utils._io.awx_job import current_awx_job
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.errors import OptionError
 from ...module_utils._results.events import utc_now
 from .files import ReportFile
@@ -71,7 +71,7 @@ def _report_files(
 
 def _converge_commands(variables: Mapping[str, Any]) -> dict[str, str]:
     """Return the command line that converges each topology of the inventory, keyed by topology name."""
-    if job := current_awx_job():
+    if job := read_run_context(variables).awx:
         return {name: f"In AWX, {job.describe_converge(name)}" for name in variables["groups"].get("topologies", ())}
     sources = [word for source in variables.get("ansible_inventory_sources") or () for word in ("-i", str(source))]
     start = ["ansible-playbook", *sources, "selfheal.cluster.converge", "--limit"]

@@ -8,7 +8,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 
-from ...module_utils._io.awx_job import current_awx_job
+from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.names import abbreviate_names
 
 
@@ -16,7 +16,7 @@ def check_limit(variables: Mapping[str, Any]) -> None:
     """Raise AnsibleActionFail if a run without a limit has several topologies."""
     topologies, own = variables["ansible_play_hosts_all"], variables["inventory_hostname"]
     if len(topologies) > 1 and not variables.get("ansible_limit"):
-        limit = "the limit" if current_awx_job() else "--limit"
+        limit = "the limit" if read_run_context(variables).awx else "--limit"
         raise AnsibleActionFail(
             f"There are {len(topologies)} topologies ({abbreviate_names(topologies)}), and the run has no limit, so "
             f"nothing was changed. Run it again with {limit} {own}, or with {limit} all to use these tasks for each."

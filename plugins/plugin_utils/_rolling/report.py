@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate, zip_longest
 from typing import Any
 
-from ...module_utils._io.awx_job import current_awx_job
+from ...module_utils._io.awx_job import AwxJob
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Reason
@@ -30,8 +30,8 @@ class RollingProgress:
         task failed. ``changes`` is the result of ``count_changes`` before the tasks, and ``changed`` whether it rose.
     """
 
-    def __init__(self, plan: Result, visits: Sequence[Result], check_mode: bool) -> None:
-        self._plan = plan
+    def __init__(self, plan: Result, visits: Sequence[Result], check_mode: bool, awx: AwxJob | None = None) -> None:
+        self._plan, self._awx = plan, awx
         self._steps = plan["steps"]
         self._visits = visits
         self._check_mode = check_mode
@@ -109,7 +109,7 @@ class RollingProgress:
         if not names:
             return ""
         variable = f"rolling_skip={','.join(names)}"
-        return variable if current_awx_job() else f"-e {shlex.quote(variable)}"
+        return variable if self._awx else f"-e {shlex.quote(variable)}"
 
     def summarize_stop(self) -> str:
         """Return where the run has stopped, in a few words."""
@@ -132,7 +132,7 @@ class RollingProgress:
             names = abbreviate_names(one["name"] for one in undo["members"])
             state, until = f"No task has run for {name}, so the maintenance of {names} has ended. ", None
         again, options = "run the same command again", [self.resume_option()]
-        if job := current_awx_job():
+        if job := self._awx:
             again = f'launch the template "{job.template}" again' if job.template else "launch its template again"
             # The next job runs in another container, from where it cannot see that this job has ended.
             options.append("rolling_take_over=true (choose true to continue the maintenance)" if until else "")

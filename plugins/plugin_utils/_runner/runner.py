@@ -27,7 +27,6 @@ from ...module_utils._io.lazy_imports import load_code_for_loops
 from ...module_utils._io.sharing import share_instances
 from ...module_utils._io.signals import cancel_threads_on_signal
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
-from ...module_utils._state.storage.jobs import detect_run_context
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
 lazy from ...module_utils._kubernetes.shared_watches import share_watches
@@ -55,7 +54,7 @@ class Dispatcher(Protocol):
 
     def execute_loop(self, command: Command, request: CommandRequest) -> CommandResult: ...
 
-    def end_soon(self, is_urgent: bool) -> bool: ...
+    def end_soon(self, is_interrupted: bool) -> bool: ...
 
 
 def run_topologies(
@@ -218,7 +217,7 @@ def _dispatch_events(
     for key, one in dispatchers.items():
         one.start(loops[key].reporter if key in loops else None)
     yield
-    while sum(one.end_soon(detect_run_context().is_scheduled or is_interrupted()) for one in dispatchers.values()):
+    while sum(one.end_soon(is_interrupted()) for one in dispatchers.values()):
         time.sleep(_SLICE_SECONDS * 10)
 
 

@@ -15,6 +15,7 @@ from typing import Any
 
 from ...module_utils._drivers.tasks import TaskDriver, TaskFileRunner, parse_observation
 from ...module_utils._io.awx_advice import adapt_advice
+from ...module_utils._io.run_context import RunContext
 from ...module_utils._io.secrets import mask
 from ...module_utils._model.errors import RoundAborted, RoundError
 from ...module_utils._model.nodes import Discovery, Node
@@ -43,6 +44,7 @@ def next_step(
     log: Log,
     topology: Topology,
     rules: Rules,
+    context: RunContext,
     *,
     check_mode: bool = False,
     max_rounds: int = 5,
@@ -72,7 +74,9 @@ def next_step(
     """
     check_max_rounds(max_rounds)
     replay = Replay(learned)
-    state = replay.open_state(topology, memory, not (inspect or check_mode), cluster_file)
+    state = replay.open_state(
+        topology, memory, context=context, converges=not (inspect or check_mode), cluster_file=cluster_file
+    )
     state.store.skips_writes = check_mode and not inspect
     state.events.has_hook, state.events.hook_id = queue_events, hook_id
     state.events.mask_secrets = lambda value: mask(value, ())
@@ -105,7 +109,7 @@ def next_step(
         last, warnings = {"step": FAIL, "msg": problem, "result": failed}, error.warnings
     else:
         last = {"step": END, "result": {**_without_timings(values), "failed": False}}
-    return ModuleResult(adapt_advice(last), adapt_advice(warnings))
+    return ModuleResult(*adapt_advice((last, warnings), context.awx))
 
 
 def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:

@@ -19,6 +19,7 @@ from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.secret_options import find_secret_options
 from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._config.unused_options import find_unused_for_driver, find_unused_in_policy
+from ...module_utils._io.run_context import RunContext, read_run_context
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.options import DriverOptions
 from ...module_utils._module import CommandRequest
@@ -141,7 +142,9 @@ def _without_unused_shared_keys(
     return arguments
 
 
-def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode: bool) -> CommandRequest:
+def build_validated_request(
+    arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode: bool, context: RunContext | None = None
+) -> CommandRequest:
     """Validate the arguments against the module's argument spec, and return the request to run.
 
     :raises TypeError: an argument has a type that cannot be passed to a module.
@@ -152,7 +155,7 @@ def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any
     params = validated.validated_parameters
     # Validation can change a value's type, and turns a text such as "cookie=x" into a dictionary.
     secrets = {str(value) for values in (plain_arguments, params) for _path, value in find_secret_options(spec, values)}
-    request = CommandRequest(params, check_mode, secrets, Display().verbosity)
+    request = CommandRequest(params, check_mode, secrets, Display().verbosity, context or read_run_context())
     if validated.error_messages:
         is_mistyped = any(isinstance(one, _TYPE_ERRORS) for one in validated.errors.errors)
         kind = UnsafeMessageError if is_mistyped else TopologyError

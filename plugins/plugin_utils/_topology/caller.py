@@ -14,6 +14,7 @@ from ansible.template import Templar
 from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
 
+from ...module_utils._io.run_context import BY_HAND, RunContext, read_run_context
 from ...module_utils._private_api import hide_messages, managers_of
 from .._inventory.cluster_file import TOPOLOGIES
 
@@ -39,10 +40,11 @@ class Caller:
     templar: Templar
     loader: Any
     kind: Kind = Kind.TASK
+    context: RunContext = BY_HAND
 
     @classmethod
     def of(cls, task: Any, variables: Mapping[str, Any], templar: Templar, kind: Kind = Kind.TASK) -> Caller:
-        return cls(task, variables, templar, task.get_loader(), kind)
+        return cls(task, variables, templar, task.get_loader(), kind, read_run_context(variables))
 
     @property
     def host(self) -> str:

@@ -13,8 +13,7 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
-from ...module_utils._io.awx_job import current_awx_job
-from ...module_utils._state.storage.jobs import SCHEDULE_VARIABLE
+from ...module_utils._io.run_context import read_run_context
 
 _OF_THE_RUN = ("ansible_", "awx_", "converge_", "inventory_", "playbook_", "role_", "topology_", "tower_", "__")
 """The variables that differ between the places in which one project runs."""
@@ -48,9 +47,9 @@ def find_named_variables(text: str, variables: Mapping[str, Any]) -> dict[str, A
 
 def name_place_for_inventory(options: str = "-i inventory") -> str:
     """Return where the user of this run adds an inventory."""
-    if current_awx_job():
+    if (context := read_run_context()).awx:
         return "schedule_awx_inventories, or as a source of the job's inventory"
-    return "schedule_inventories" if SCHEDULE_VARIABLE in os.environ else f"the command: {options}"
+    return "schedule_inventories" if context.schedule else f"the command: {options}"
 
 
 def explain_undefined_variable(error: str) -> str:

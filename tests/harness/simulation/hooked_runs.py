@@ -4,12 +4,12 @@
 """Runs on a simulated cluster whose topology has the hook ``on_event``."""
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.event_queue import EventQueue
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.runs import Runs

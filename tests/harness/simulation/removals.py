@@ -21,6 +21,7 @@ from typing import Any, NamedTuple
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
@@ -33,7 +34,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.schedule_health import INTERVAL_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import refusal_problems

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import BY_HAND
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import InfoResult, MembershipResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
@@ -57,6 +58,8 @@ class Runs:
     :param options: the topology's options, other than its source.
     """
 
+    context = BY_HAND
+
     def __init__(self, place: Path, cluster: Cluster, clock: Clock | None = None, **options: Any) -> None:
         self.cluster = cluster
         self.clock = clock or Clock()
@@ -69,7 +72,7 @@ class Runs:
         self.folder = Path(topology_directory(str(place / "memory"), self.topology) or "")
 
     def open_state(self) -> TopologyState:
-        return TopologyState(self.topology, StateFiles(str(self.folder), self.clock))
+        return TopologyState(self.topology, StateFiles(str(self.folder), self.clock), context=self.context)
 
     def forget_evictions(self) -> None:
         store = self.open_state().store

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop import run_loop
 from ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop_observer import (
     current_observer,
@@ -28,7 +29,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._loop.timing impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.ansible.background import descendants_of

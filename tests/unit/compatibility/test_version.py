@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.version import read_version
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules import runs as rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import jobs
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import state_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
@@ -35,7 +35,7 @@ def test_status_shows_the_version_of_the_schedule_if_it_differs(version, shown, 
     nodes = names(1, 2)
     runs = RunsWithMemory(str(tmp_path), Cluster(nodes))
     with monkeypatch.context() as patched:
-        patched.setenv(jobs.SCHEDULE_VARIABLE, "nightly")
+        patched.setenv(SCHEDULE_VARIABLE, "nightly")
         patched.setattr(rules, "COLLECTION_VERSION", version)
         runs.converge(nodes)
     result = parse_result("chat", runs.inspect(nodes))

@@ -22,7 +22,7 @@ assert results["chat"]["status"] == "complete", results
 """
 _NOT_FOR_A_DISCOVERY = re.compile(
     r"\._(erldist|loop|maintenance|monitor|planner|reconcile|report|rules)\."
-    r"|\._state\.(?!storage$|storage\.jobs$)"  # jobs.py only recognises a scheduled run
+    r"|\._state\."
     r"|\._drivers\.(base|table_driver|tasks|.+\.driver)$"
 )
 

@@ -6,23 +6,22 @@
 import os
 import socket
 
-from ..._io.awx_job import current_awx_job
+from ..._io.run_context import RunContext
 from ..rules.readings import ProjectCopy
-from ..storage.jobs import SCHEDULE_VARIABLE
 
 ORIGIN_VARIABLE = "SELFHEAL_CLUSTER_INSTALLED_FROM"
 """The role ``schedule`` sets this to a digest of the checkout from which it installs the schedule."""
 POD_VARIABLE = "SELFHEAL_CLUSTER_POD_NAME"
 
 
-def identify_copy(cluster_file: str | None, is_scheduled: bool, loops: bool = False) -> ProjectCopy:
+def identify_copy(cluster_file: str | None, context: RunContext, loops: bool = False) -> ProjectCopy:
     """Return the copy that this process runs. All jobs of an AWX inventory and all pods of a schedule share one."""
-    variables, path = os.environ, cluster_file or os.getcwd()
-    if job := current_awx_job():
+    variables, path, is_scheduled = os.environ, cluster_file or os.getcwd(), context.is_scheduled
+    if job := context.awx:
         key = f"awx {variables.get('INVENTORY_ID')} {path}"
         return ProjectCopy(key, job.name, is_scheduled, key, key, loops)
     machine = "a pod" if variables.get("KUBERNETES_SERVICE_HOST") else socket.gethostname()
-    if name := variables.get(SCHEDULE_VARIABLE):
+    if name := context.schedule:
         label = f"the schedule {name!r} on {machine}"
         key = f"{label} {variables.get('SELFHEAL_CLUSTER_POD_NAMESPACE', '')}".strip()
         pod = variables.get(POD_VARIABLE, "") if loops else ""

@@ -16,7 +16,6 @@ from ..._model.roster import Roster
 from ..._model.trouble import BEGAN, Troubles
 from ..storage.backend import StateError
 from ..storage.clock import format_utc, now
-from ..storage.jobs import detect_run_context
 from ..storage.records import Backlog
 from ..storage.schema import State
 from ..storage.store import StateStore
@@ -93,7 +92,7 @@ def reserve_trouble(store: StateStore, troubles: Troubles, events: Sequence[Mapp
 def _build_last_resort(store: StateStore, problem: str) -> Mapping[str, Any] | None:
     """Return the event of a schedule that has long been unable to write anything. Each run sends the same event."""
     state, clock = store.state, store.clock()
-    if not (state.scheduled is not None and state.saved and detect_run_context().is_scheduled and is_overdue(store)):
+    if not (state.scheduled is not None and state.saved and store.context.is_scheduled and is_overdue(store)):
         return None
     text = (
         f"since {format_utc(state.saved.wall)}: {problem}. Until that is fixed, no other trouble is reported. Run "

@@ -10,7 +10,6 @@ from ..._model.harm import Baseline, Harm, Hold, HoldStatus, StepKey
 from ..._model.plan import CONNECT
 from ..._model.results import HoldResult
 from ..storage.clock import format_utc, iso_time
-from ..storage.jobs import describe_run_with_variable
 from ..storage.schema import State
 from ..storage.store import StateStore
 
@@ -37,7 +36,10 @@ class Holds:
 
     @property
     def _how_to_clear(self) -> str:
-        return describe_run_with_variable(self._store.state.topology, "clear_holds")
+        topology, variable = self._store.state.topology, "converge_clear_holds=true"
+        if job := self._store.context.awx:
+            return job.describe_converge(topology, "clear_holds", variable)
+        return f"run selfheal.cluster.converge with --limit {topology} -e {variable}"
 
     def statuses(self) -> Sequence[HoldStatus]:
         holds = self._state.holds

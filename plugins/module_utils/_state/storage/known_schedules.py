@@ -14,7 +14,7 @@ from ..._model.options import Topology
 from . import schedules
 from .directory import find_directories_by_name, list_directories_by_source
 from .identity import hash_sources
-from .jobs import MEMORY_VARIABLE, SCHEDULE_VARIABLE, is_trial
+from .jobs import MEMORY_VARIABLE
 from .namesakes import ListedCluster, read_state_if_possible
 from .sameness import ClusterDescription, Likeness, compare_clusters
 from .schedules import ScheduleRecord
@@ -111,13 +111,10 @@ def find_recorded_folder(schedule: KnownSchedule) -> str:
 
 def describe_for_record(cluster: ListedCluster, discovery: Discovery | None, memory: str | None = None) -> Any:
     """Return the key that a schedule's trial adds to the result key ``memory``. Other runs add none."""
-    if not is_trial():
+    if not cluster.context.is_trial:
         return {}
     selected = os.environ.get(MEMORY_VARIABLE)
-    if memory is None and selected not in (
-        "",
-        *schedules.list_state_directories(os.environ.get(SCHEDULE_VARIABLE, "")),
-    ):
+    if memory is None and selected not in ("", *schedules.list_state_directories(cluster.context.schedule)):
         memory = selected
     return {TRIAL_KEY: describe_topology(cluster.topology, discovery) | describe_place(cluster.topology, memory)}
 

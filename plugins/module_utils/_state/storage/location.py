@@ -18,7 +18,7 @@ from .backend import StateBackend, StateError
 from .clock import ClockReading, now
 from .directory import find_directories_by_name, list_directories_by_source, topology_directory
 from .files import StateFiles
-from .jobs import MEMORY_VARIABLE, SCHEDULE_VARIABLE
+from .jobs import MEMORY_VARIABLE
 from .known_schedules import KnownSchedule, find_folders_of_schedule, find_recorded_folder, find_schedules_here
 from .namesakes import ListedCluster, read_state_if_possible
 from .records import MaintenanceRecord
@@ -81,7 +81,7 @@ def locate_state(
 
 def _find_folder(directory: str, cluster: ListedCluster) -> str:
     folder = topology_directory(directory, cluster.topology)
-    is_own = os.path.dirname(folder) in schedules.list_state_directories(os.environ.get(SCHEDULE_VARIABLE, ""))
+    is_own = os.path.dirname(folder) in schedules.list_state_directories(cluster.context.schedule)
     return cluster.find_state(folder, [cluster.label] if is_own else ()) or cluster.name_new_state(folder)
 
 
@@ -140,7 +140,7 @@ def _links_directory() -> Path:
 def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockReading]) -> StateLocation:
     """Use the state of the schedule on this host that runs the topology, so that both kinds of run see each other."""
     topology, default = cluster.topology, os.path.expanduser(default_directory())
-    names = [] if os.environ.get(SCHEDULE_VARIABLE) else schedules.list_schedules()
+    names = [] if cluster.context.schedule else schedules.list_schedules()
     may_share = names and not any(default in schedules.list_state_directories(name) for name in names)
     warnings = [
         f"this run does not share its lock with the schedule {name!r} on this host, which {schedules.UNRECORDED}. "

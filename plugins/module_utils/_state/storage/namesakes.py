@@ -15,6 +15,7 @@ from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 
+from ..._io.run_context import RunContext, read_run_context
 from ..._model.errors import ClusterError
 from ..._model.nodes import Discovery
 from ..._model.options import Topology
@@ -22,7 +23,6 @@ from ..._strategies import registry as strategies
 from .clock import now
 from .directory import read_state
 from .identity import hash_sources
-from .jobs import INVENTORIES_VARIABLE, SCHEDULE_VARIABLE, detect_run_context
 from .sameness import ClusterDescription, Likeness, Nodes, compare_clusters
 from .schedules import read_public_record
 from .schema import State, decode_state
@@ -60,11 +60,11 @@ class ListedCluster:
     ``last_nodes``: the nodes in the last poll that has listed any.
     """
 
-    def __init__(self, topology: Topology, file: str | None) -> None:
+    def __init__(self, topology: Topology, file: str | None, context: RunContext | None = None) -> None:
         self.topology, self.file, self.is_confirmed = topology, file or "", False
         self.reads_project = any(one.reads_project for one in strategies.get_capabilities(topology.source))
-        schedule = os.environ.get(SCHEDULE_VARIABLE)
-        self.label = f"{SCHEDULE_LABEL}{schedule!r}" if schedule else label_file(file)
+        self.context = context or read_run_context()
+        self.label = f"{SCHEDULE_LABEL}{self.context.schedule!r}" if self.context.schedule else label_file(file)
         self.last_nodes: Nodes = {}
 
     @cached_property
@@ -89,7 +89,7 @@ class ListedCluster:
             label=self.label,
             file=self.file,
             is_live=not self.reads_project,
-            inventories=label_inventories(filter(None, os.environ.get(INVENTORIES_VARIABLE, "").split(os.pathsep))),
+            inventories=label_inventories(filter(None, self.context.inventories)),
         )
 
     def find_state(self, folder: str, owners: Sequence[str] = ()) -> str | None:
@@ -114,7 +114,7 @@ class ListedCluster:
         ):
             found = folder
         found = found or next((one for one in states if self._has_nodes_of(known[one])), None)
-        found = found or next((one for one, state in states.items() if _awaits_this_schedule(state)), None)
+        found = found or next((one for one, state in states.items() if _awaits_schedule(state, self.context)), None)
         if found:
             self.is_confirmed = True
             return found
@@ -139,7 +139,7 @@ class ListedCluster:
         if not state.node_lists:
             return True
         last = state.node_lists[-1]
-        return f"{self.file} on " in last.by or (last.is_scheduled and detect_run_context().is_scheduled)
+        return f"{self.file} on " in last.by or (last.is_scheduled and self.context.is_scheduled)
 
 
 def _describe_state(state: State) -> ClusterDescription:
@@ -148,9 +148,9 @@ def _describe_state(state: State) -> ClusterDescription:
     return ran if ran.last_nodes else ran._replace(nodes=ClusterDescription.of_pause(state).nodes)
 
 
-def _awaits_this_schedule(state: State) -> bool:
-    """Return True for a state without nodes, which a file has created from which this run's schedule was installed."""
-    record = read_public_record(name) if (name := os.environ.get(SCHEDULE_VARIABLE)) else None
+def _awaits_schedule(state: State, context: RunContext) -> bool:
+    """Return True for a state without nodes, which a file has created from which the run's schedule was installed."""
+    record = read_public_record(context.schedule) if context.schedule else None
     return bool(record and not state.nodes and set(record.files) & set(state.files))
 
 

@@ -11,7 +11,6 @@ import os
 import socket
 from contextlib import suppress
 
-from ..._io.awx_job import current_awx_job
 from ..._kubernetes.auth import find_default_namespace
 from ..._model.errors import ClusterError
 from ..._model.names import abbreviate_names
@@ -20,7 +19,6 @@ from ..._model.policy import SECONDS_PER_DAY
 from ..._strategies.registry import get_declared_options
 from .clock import ClockReading, format_utc
 from .identity import hash_sources, hash_topology_on_any_controller
-from .jobs import SCHEDULE_VARIABLE
 from .namesakes import ListedCluster
 from .records import StateUser
 from .sameness import ClusterDescription, Likeness, Nodes, compare_users
@@ -108,14 +106,14 @@ def _describe_default_namespace(source: Source) -> str:
 
 
 def _describe_run(cluster: ListedCluster, is_in_source: bool) -> StateUser:
-    own, variables, job = cluster.describe({}), os.environ, current_awx_job()
+    own, variables, job = cluster.describe({}), os.environ, cluster.context.awx
     definition = own.definition if cluster.file else ""
     if definition and not own.is_live:
         sources = definition  # the resolved options have the path of the checkout
     else:
         sources = hash_sources(cluster.topology, with_kubeconfig=not is_in_source, with_access=not is_in_source)
         sources += "".join(map(_describe_default_namespace, cluster.topology.source.parts))
-    label, is_schedule = own.label or _TASK, bool(job.templates if job else variables.get(SCHEDULE_VARIABLE))
+    label, is_schedule = own.label or _TASK, bool(job.templates if job else cluster.context.schedule)
     if job and job.templates:
         label = f"the schedule {job.templates.get('converge')!r} in AWX"
     elif job:  # the projects of all jobs have the same path

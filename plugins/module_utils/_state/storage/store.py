@@ -5,6 +5,7 @@
 
 from collections.abc import Callable
 
+from ..._io.run_context import BY_HAND, RunContext
 from ..._model.findings import Finding
 from .backend import Change, ForeignStateError, LostStateError, StateBackend, StateError
 from .clock import ClockReading
@@ -40,9 +41,10 @@ class StateStore:
         backend: StateBackend | None,
         clock: Callable[[], ClockReading],
         warn: Callable[[Finding], None],
+        context: RunContext = BY_HAND,
     ) -> None:
         self.clock = backend.clock if backend else clock
-        self.backend = backend
+        self.backend, self.context = backend, context
         self.problem = self.label = ""
         self._is_lost = self._is_foreign = False
         self.is_remote = bool(backend and backend.is_remote)

@@ -6,6 +6,7 @@
 import os
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, PermanentError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import StopRisk
@@ -13,7 +14,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons im
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.maintenance import process_identity
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.cluster import Cluster

@@ -6,6 +6,7 @@
 import asyncio
 from dataclasses import replace
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
@@ -27,7 +28,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.record i
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation import virtual_time

@@ -4,11 +4,8 @@
 """Which runs of a user's own AWX job need a lasting state. ``tests/system/awx`` has the jobs themselves."""
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import (
-    TEMPLATES_VARIABLE,
-    export_awx_launch,
-    require_lasting_state,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
@@ -42,14 +39,16 @@ def reject(*_arguments):
     ],
 )
 def test_only_a_job_of_the_user_needs_the_state(tmp_path, monkeypatch, job, variables, memory, must_last):
-    environment = {"JOB_ID": job, "AWX_HOST": "https://awx.test", "SELFHEAL_CLUSTER_AWX_LAUNCH": "{}"}
+    environment = {"JOB_ID": job, "AWX_HOST": "https://awx.test"}
     for name, value in {**environment, "SELFHEAL_CLUSTER_MEMORY": str(tmp_path)}.items():
         monkeypatch.setenv(name, value)
     topology = Scene(tmp_path, Mesh(THREE)).topology
-    export_awx_launch({"awx_job_launch_type": "manual", **variables})
-    assert not open_state(topology, memory).must_last
-    require_lasting_state()
-    assert open_state(topology, memory).must_last == must_last
+    context = read_run_context({"awx_job_launch_type": "manual", **variables})
+    assert not open_state(topology, memory, context=context).must_last
+    required = context.requiring_lasting_state()
+    assert open_state(topology, memory, context=required).must_last == must_last
+    in_module = read_run_context(added=required.to_environment())
+    assert open_state(topology, memory, context=in_module).must_last == must_last
 
 
 @pytest.mark.parametrize("check", [False, True])

@@ -3,11 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options ``remove`` and ``policy_override``."""
 
-import json
-
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.given_names import HOSTS_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 
 from tests.harness.simulation.cluster import Cluster
@@ -112,7 +110,7 @@ def inventory(monkeypatch):
         "new": [_address(6)],
         "chat.node5": name(5),
     }
-    monkeypatch.setenv(HOSTS_VARIABLE, json.dumps(hosts))
+    monkeypatch.setattr(Runs, "context", RunContext(named_hosts=hosts))
 
 
 @pytest.mark.parametrize("given", ["web5.example.net", "WEB5", "ip-5.internal", "chat.node5", _address(5)])

@@ -6,7 +6,8 @@
 import os
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE, export_awx_launch
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import ALLOW_NEW_CLUSTER_ONCE
@@ -34,7 +35,8 @@ def awx_job(monkeypatch):
 
 
 def launch(templates, launch_type="manual", **variables):
-    export_awx_launch({"awx_job_launch_type": launch_type, TEMPLATES_VARIABLE: templates, **variables})
+    """Return the variables of a task in the job."""
+    return {"awx_job_launch_type": launch_type, TEMPLATES_VARIABLE: templates, **variables}
 
 
 def chat(**more):
@@ -46,8 +48,8 @@ def chat(**more):
     return [parsed]
 
 
-def proposed(results, answer=""):
-    outcome = removals_for_approval(results, {ANSWER_VARIABLE: answer})
+def proposed(job, results, answer=""):
+    outcome = removals_for_approval(results, {**job, ANSWER_VARIABLE: answer})
     return outcome["msg"] if "failed" in outcome else outcome["ansible_stats"]["data"]["converge_remove"]["chat"]
 
 
@@ -60,15 +62,15 @@ def proposed(results, answer=""):
     ],
 )
 def test_advice_to_remove_fits_the_templates(templates, advice):
-    launch(templates)
-    _for_members, for_guest = removal_lines(chat(), {})
+    job = launch(templates)
+    _for_members, for_guest = removal_lines(chat(), job)
     assert advice in for_guest.text
 
 
 def test_advice_to_override_avoids_the_template_that_ignores_variables():
-    launch(TEMPLATES)
+    job = launch(TEMPLATES)
     override = {"reason": "last_copy", "nodes": [REFUSED], "action": "prune", "variables": '{"converge_remove": []}'}
-    *_others, line = removal_lines(chat(overrides=[override]), {})
+    *_others, line = removal_lines(chat(overrides=[override]), job)
     assert 'launch a copy of the template "heal" with the limit chat and the extra variables {"conv' in line.text
 
 
@@ -82,31 +84,33 @@ def test_advice_to_override_avoids_the_template_that_ignores_variables():
     ],
 )
 def test_only_the_preview_of_a_workflow_advises_to_approve_and_only_its_proposal(template, workflow, answer, approves):
-    launch(TEMPLATES, awx_job_template_name=template, awx_workflow_job_name=workflow)
-    assert ["approve the request" in line.text for line in removal_lines(chat(), {ANSWER_VARIABLE: answer})] == approves
+    job = launch(TEMPLATES, awx_job_template_name=template, awx_workflow_job_name=workflow)
+    assert [
+        "approve the request" in line.text for line in removal_lines(chat(), {**job, ANSWER_VARIABLE: answer})
+    ] == approves
 
 
 @pytest.mark.parametrize(("launch_type", "expected"), [("manual", [WAITING, REFUSED]), ("scheduled", [REFUSED])])
 def test_preview_without_names_proposes_no_guest_and_on_a_schedule_waits_for_a_delay(launch_type, expected):
-    launch(TEMPLATES, "workflow", awx_workflow_job_launch_type=launch_type)
-    assert proposed(chat()) == expected
+    job = launch(TEMPLATES, "workflow", awx_workflow_job_launch_type=launch_type)
+    assert proposed(job, chat()) == expected
 
 
 def test_scheduled_preview_proposes_nothing_during_a_deploy():
-    launch(TEMPLATES, "scheduled")
-    assert proposed(chat(verdict="changing")) == "No removal is waiting for approval"
-    assert proposed(chat(verdict="changing"), WAITING) == [WAITING]
+    job = launch(TEMPLATES, "scheduled")
+    assert proposed(job, chat(verdict="changing")) == "No removal is waiting for approval"
+    assert proposed(job, chat(verdict="changing"), WAITING) == [WAITING]
 
 
 def test_preview_proposes_exactly_the_named_members_whatever_keeps_them():
-    launch(TEMPLATES)
-    assert proposed(chat(), f" {GUEST}, {SAMPLED}") == [GUEST, SAMPLED]
+    job = launch(TEMPLATES)
+    assert proposed(job, chat(), f" {GUEST}, {SAMPLED}") == [GUEST, SAMPLED]
 
 
 @pytest.mark.parametrize("name", [LISTED, "typo"])
 def test_preview_proposes_nothing_if_a_name_is_not_an_unlisted_member(name):
-    launch(TEMPLATES)
-    assert proposed(chat(), f"{GUEST},{name}").startswith(f"No removal is proposed, because {name} is not")
+    job = launch(TEMPLATES)
+    assert proposed(job, chat(), f"{GUEST},{name}").startswith(f"No removal is proposed, because {name} is not")
 
 
 @pytest.mark.parametrize(
@@ -135,8 +139,7 @@ def test_messages_of_modules_say_how_a_variable_reaches_a_job(templates, text, e
     def fail(_request):
         raise ClusterError(text)
 
-    launch(templates)
-    request = CommandRequest({}, False, set())
+    request = CommandRequest({}, False, set(), context=read_run_context(launch(templates)))
     returning = Command({}, lambda _request: ModuleResult({"refusal_causes": [{"detail": text}]}, [text]))
     values, (warning,) = execute_command(returning, request).returned
     assert warning.endswith(ending)
@@ -154,6 +157,6 @@ def test_messages_of_modules_say_how_a_variable_reaches_a_job(templates, text, e
     ],
 )
 def test_data_and_commands_for_a_terminal_stay_as_they_are(text):
-    launch(TEMPLATES)
+    request = CommandRequest({}, False, set(), context=read_run_context(launch(TEMPLATES)))
     command = Command({}, lambda _request: ModuleResult({"text": text}))
-    assert execute_command(command, CommandRequest({}, False, set())).returned.values == {"text": text}
+    assert execute_command(command, request).returned.values == {"text": text}

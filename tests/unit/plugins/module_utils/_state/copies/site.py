@@ -6,10 +6,10 @@
 from dataclasses import replace
 from pathlib import Path
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import BY_HAND, RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import identify_copy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.git import Checkout, Origin
@@ -42,7 +42,7 @@ class Site(Runs):
 
     def by_hand(self, checkout: Checkout, remove: list[str] | None = None):
         file = checkout.path / FILE
-        return self._converge(identify_copy(str(file), False), checkout, remove and tuple(remove))
+        return self._converge(identify_copy(str(file), BY_HAND), checkout, remove and tuple(remove))
 
     def install(self, checkout: Checkout):
         """Install the schedule, and return the result of its first run."""

@@ -8,6 +8,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import (
+    BY_HAND,
+    SCHEDULE_VARIABLE,
+    RunContext,
+    read_run_context,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import (
@@ -16,7 +22,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.ide
     identify_copy,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import SCHEDULE_VARIABLE, RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -533,7 +538,7 @@ def test_copies_are_told_apart_by_checkout_schedule_and_awx_inventory(monkeypatc
             patch.setattr("socket.gethostname", lambda: host)
             for variable, value in variables.items():
                 patch.setenv(variable, value)
-            return identify_copy(path, False).key
+            return identify_copy(path, read_run_context()).key
 
     schedule, awx = {SCHEDULE_VARIABLE: "selfheal"}, {"AWX_HOST": "awx", "INVENTORY_ID": "1", "JOB_ID": "1"}
     pod = {**schedule, "KUBERNETES_SERVICE_HOST": "api"}
@@ -542,7 +547,7 @@ def test_copies_are_told_apart_by_checkout_schedule_and_awx_inventory(monkeypatc
     assert key(**awx) == key(host="two", **{**awx, "JOB_ID": "2"})
     keys = [key(), key("/b/prod.cluster.yml"), key(host="two"), key(**schedule), key(**pod), key(**awx)]
     keys += [key(host="two", **schedule), key(**{**awx, "INVENTORY_ID": "2"})]
-    keys += [identify_copy("/a/prod.cluster.yml", False, loops).key for loops in (False, True)]
+    keys += [identify_copy("/a/prod.cluster.yml", BY_HAND, loops).key for loops in (False, True)]
     assert len(set(keys)) == len(keys)
 
 

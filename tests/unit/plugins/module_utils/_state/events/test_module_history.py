@@ -10,9 +10,9 @@ import re
 import signal
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.modules import membership, membership_info, membership_pause
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.history import history_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result

@@ -9,6 +9,7 @@ import time
 from uuid import uuid4
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import CONTEXT_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.config_maps import ConfigMapClient
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
@@ -33,8 +34,8 @@ def pods(**config):
 
 
 def awx(inventory, schedule=""):
-    launch = json.dumps({"templates": {"converge": schedule} if schedule else None})
-    return {"JOB_ID": "1", "AWX_HOST": "awx", "INVENTORY_ID": inventory, "SELFHEAL_CLUSTER_AWX_LAUNCH": launch}
+    launch = json.dumps({"launch": {"templates": {"converge": schedule} if schedule else None}})
+    return {"JOB_ID": "1", "AWX_HOST": "awx", "INVENTORY_ID": inventory, CONTEXT_VARIABLE: launch}
 
 
 def at(network):
@@ -213,7 +214,7 @@ def test_new_clone_may_replace_all_hosts_of_a_hosts_file(site, tmp_path):
 
 def test_template_with_two_inventories_is_two_clusters(site, monkeypatch):
     def converge(stage, nodes):
-        monkeypatch.setenv("SELFHEAL_CLUSTER_INVENTORY_SOURCES", f"/{stage}")
+        monkeypatch.setenv(CONTEXT_VARIABLE, json.dumps({"inventories": [f"/{stage}"]}))
         file = site.file("ann", nodes)
         file.path.write_text(json.dumps({"topologies": {"chat": {"strategy": "static", "config": "{{ nodes }}"}}}))
         file.converge(nodes)

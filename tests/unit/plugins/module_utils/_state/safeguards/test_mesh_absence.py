@@ -6,6 +6,7 @@
 from dataclasses import replace
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_absence_evidence
@@ -13,7 +14,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.tran
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.jobs import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 

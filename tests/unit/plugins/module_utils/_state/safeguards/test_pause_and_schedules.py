@@ -12,6 +12,7 @@ import time
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.unaware_schedules import (
     find_unaware_schedules,
@@ -438,8 +439,10 @@ def test_second_schedule_does_not_share_the_state_of_the_first(tmp_path, monkeyp
 
 def test_only_a_trial_describes_its_cluster_and_only_with_a_lasting_list(tmp_path, monkeypatch):
     cluster, whole = Mock(topology=File(tmp_path / "app.cluster.yml").topology), Discovery.complete([Node("a@b")])
+    cluster.context = read_run_context()
     assert describe_for_record(cluster, whole) == {}
     monkeypatch.setenv("SELFHEAL_CLUSTER_TRIAL", "true")
+    cluster.context = read_run_context()
     discoveries = (whole, None, whole.derive(is_generated=True), Discovery.partial(whole.nodes, ["cut off"]))
     assert [list(describe_for_record(cluster, one)[TRIAL_KEY]["nodes"]) for one in discoveries] == [["a@b"], [], [], []]
 

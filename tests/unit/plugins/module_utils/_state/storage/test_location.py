@@ -8,6 +8,11 @@ import os
 import re
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import (
+    CONTEXT_VARIABLE,
+    SCHEDULE_VARIABLE,
+    read_run_context,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import jobs, schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.address import (
@@ -94,8 +99,8 @@ def test_job_promises_a_removal_time_only_on_a_lasting_volume(tmp_path, job, mou
 def test_pod_of_a_cronjob_is_recognized_even_if_its_name_was_cut(monkeypatch, length):
     def is_job(owner):
         pod = f"{owner}-"[:58] + "x7k2p"  # as the API server completes generateName
-        monkeypatch.setattr(jobs.socket, "gethostname", lambda: pod)
-        return jobs.detect_run_context().job == pod
+        monkeypatch.setattr("socket.gethostname", lambda: pod)
+        return read_run_context().job == pod
 
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
     assert is_job(f"{'a' * length}-29974110")
@@ -130,7 +135,7 @@ def scheduled(tmp_path, monkeypatch):
     monkeypatch.delenv("SELFHEAL_CLUSTER_MEMORY", raising=False)
     runs = RunsWithMemory(str(tmp_path / "nightly"), Cluster(FIVE), policy={"prune_live": True})
     with monkeypatch.context() as patched:
-        patched.setenv(jobs.SCHEDULE_VARIABLE, "nightly")
+        patched.setenv(SCHEDULE_VARIABLE, "nightly")
         runs.converge(FIVE)
     return runs
 
@@ -192,7 +197,7 @@ def test_trial_on_a_host_checks_the_state_that_a_topology_names(tmp_path, monkey
 @pytest.fixture
 def awx_trial(monkeypatch):
     """Return a function that makes the current AWX job a trial."""
-    return lambda: monkeypatch.setenv("SELFHEAL_CLUSTER_AWX_LAUNCH", json.dumps({"is_trial": True}))
+    return lambda: monkeypatch.setenv(CONTEXT_VARIABLE, json.dumps({"launch": {"is_trial": True}}))
 
 
 @pytest.mark.parametrize("has_volume", [True, False])
