@@ -158,9 +158,7 @@ class ActionModule(ModuleAction):
         context = caller.context.requiring_lasting_state() if must_last else caller.context
         arguments = build_arguments(topology, options)
         given = {key: one for key, one in arguments.items() if one not in (None, "", {}) or key == "memory"}
-        step = next_step_from_options(
-            **data, **given, check_mode=self._task.check_mode, is_reported=caller.is_in_our_playbook, context=context
-        )
+        step = next_step_from_options(context, **data, **given, check_mode=self._task.check_mode)
         time.sleep(step.get("pause", 0))
         result = step.get("result", {})
         return {**step, "changed": False, **{key: result[key] for key in ("changed", "diff") if key in result}}

@@ -322,10 +322,9 @@ def run_module(request: CommandRequest) -> ModuleResult:
         params["progress"].get("later", ()),
     )
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
-    state = open_state(
-        topology, params["memory"], context=request.context, cluster_file=params["progress"].get("cluster_file")
-    )
-    state.store.only_reads, state.store.skips_writes = None, request.check_mode
+    context = request.context._replace(skips_writes=request.check_mode)
+    state = open_state(topology, params["memory"], context=context, cluster_file=params["progress"].get("cluster_file"))
+    state.store.only_reads = None
     if state.store.problem:  # it may hold the record of another member
         remedy = f". {USE_STATE_OF_SCHEDULE}" if state.must_last else ""
         raise OptionError("memory", state.store.problem + remedy)

@@ -358,12 +358,11 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
         topology,
         params["memory"],
         lock_timeout,
-        context=request.context,
+        context=request.context._replace(skips_writes=request.check_mode),
         converges=not request.check_mode,
         loops=bool(timing.duration),
         cluster_file=params["cluster_file"],
     )
-    state.store.skips_writes = request.check_mode
     if params["memory_settle"]:
         state.table.clear_pending_change()
     if params["clear_holds"]:

@@ -7,8 +7,8 @@ import json
 import os
 import re
 import socket
-from collections import ChainMap
 from collections.abc import Mapping, Sequence
+from enum import Enum
 from typing import Any, NamedTuple
 
 from .._model.given_names import NamedHosts
@@ -24,6 +24,12 @@ _CRONJOB_POD = re.compile(r".+-[0-9]{8}-[a-z0-9]{5}|(?=.{63}$).+-[0-9]{5,8}[a-z0
 """A CronJob names each Job after the minutes since 1970. In a pod's name, that is cut to 58 characters."""
 
 
+class RunMode(Enum):
+    INSPECT = "inspect"  # plan from one discovery
+    CHECK = "check"  # also confirm, to predict a real run
+    APPLY = "apply"
+
+
 class RunContext(NamedTuple):
     """What has started a run, and what its play knows.
 
@@ -33,6 +39,7 @@ class RunContext(NamedTuple):
     ``inventories``: the play's inventory sources.
     ``is_reported``: whether the playbook will print a report, which replaces most warnings.
     ``needs_lasting_state``: whether the task may change a cluster only with a state that outlives the AWX job.
+    ``skips_writes``: whether updates change only this run's copy of the state, as in check mode.
     """
 
     job: str = ""
@@ -44,6 +51,7 @@ class RunContext(NamedTuple):
     named_hosts: NamedHosts = frozendict()
     is_reported: bool = False
     needs_lasting_state: bool = False
+    skips_writes: bool = False
 
     def requiring_lasting_state(self) -> RunContext:
         """Require the state in a user's own AWX job. The role ``schedule`` checks that of its jobs at installation."""
@@ -66,7 +74,7 @@ def read_run_context(variables: Mapping[str, Any] = frozendict(), added: dict[st
     :param variables: the task's variables. Without them, the play's facts come from the parent process.
     :param added: environment variables that apply to the run, but that this process does not have.
     """
-    environment, host = ChainMap(added or {}, os.environ), socket.gethostname()
+    environment, host = os.environ | (added or {}), socket.gethostname()
     facts = json.loads(environment.get(CONTEXT_VARIABLE, "{}"))
     launch, schedule = facts.pop("launch", {}), environment.get(SCHEDULE_VARIABLE, "")
     if variables:

@@ -51,8 +51,7 @@ class HarmWatch:
         self._has_unknown_outcome: bool | None = None  # None: this run has taken no step
         self._concluded: Baseline | None = None  # it can remain in a state that cannot be written
 
-    def start_run(self, is_read_only: bool) -> None:
-        self._holds.is_read_only = is_read_only
+    def start_run(self) -> None:
         self._has_unknown_outcome = None
 
     def record_steps(

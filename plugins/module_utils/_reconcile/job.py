@@ -7,10 +7,10 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
-from enum import Enum
 from typing import NamedTuple
 
 from .._drivers.base import Driver
+from .._io.run_context import RunMode
 from .._model.harm import BrokenPath
 from .._model.nodes import Discovery, Node
 from .._model.observation import Observation
@@ -25,12 +25,6 @@ from .harm_watch import HarmWatch
 
 type PollSource = Callable[[int, float], Awaitable[Discovery]]
 """Queries the source. Its arguments are the attempt number within the round, from 0, and the seconds to wait first."""
-
-
-class RunMode(Enum):
-    INSPECT = "inspect"  # plan from one discovery
-    CHECK = "check"  # also confirm, to predict a real run
-    APPLY = "apply"
 
 
 @dataclass

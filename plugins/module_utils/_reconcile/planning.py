@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import pairwise
 
+from .._io.run_context import RunMode
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.plan import Plan
@@ -17,7 +18,7 @@ from .._planner.plan import StoredFacts, plan
 from .._rules.base import Rules
 from .debug_log import log_plan
 from .facts import read_absence_evidence, read_gates, with_stored_facts
-from .job import Draft, Job, RunMode
+from .job import Draft, Job
 
 
 def make_plan(job: Job, draft: Draft, is_final: bool = False, rules: Rules | None = None) -> Draft:

@@ -7,9 +7,9 @@ import asyncio
 import logging
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
 
 from .._drivers.base import Driver
+from .._io.run_context import RunMode
 from .._model.errors import ClusterError, RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.nodes import READY
@@ -23,7 +23,7 @@ from .._state.storage.clock import iso_time
 from .._state.topology_state import TopologyState
 from .announcer import Announcer
 from .executor import PlanExecutor
-from .job import Job, LastSeen, PollSource, RunMode, WorkLeft
+from .job import Job, LastSeen, PollSource, WorkLeft
 from .named_members import NamedMembers
 from .round import Round
 lazy from .._model.machines import identify_members
@@ -159,13 +159,11 @@ class Reconciler:
             self.record.abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
 
     def _start_run(self, mode: RunMode) -> None:
-        is_read_only, self._state.store.skips_writes = mode is RunMode.INSPECT, mode is RunMode.CHECK
+        self._state.store.mode = mode
         self.driver.start_run()
         self._announcer.start_run()
         self.record.describe_overdue = self._announcer.describe_overdue
-        self._executor.harm.start_run(mode is not RunMode.APPLY)
-        self._state.recorder.run = replace(self._state.recorder.run, is_read_only=is_read_only)
-        self._state.copies.is_read_only = mode is not RunMode.APPLY
+        self._executor.harm.start_run()
 
     async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: asyncio.Event | None) -> WorkLeft:
         left = WorkLeft(joins_first=mode is RunMode.APPLY)

@@ -13,6 +13,7 @@ The cluster is a *mesh* of links, such as Erlang's, or has a *member table*, as 
 
 from dataclasses import replace
 
+from .._io.run_context import RunMode
 from .._model.findings import OUTSIDE_CODES, Code, Finding
 from .._model.harm import Harm
 from .._model.nodes import Discovery
@@ -25,7 +26,7 @@ from .._strategies.registry import has_cross_check
 from .discover import discover, renew_stale_answers, repeat_discovery
 from .executor import PlanExecutor
 from .facts import with_stored_facts
-from .job import Draft, Job, RunMode, WorkLeft
+from .job import Draft, Job, WorkLeft
 from .named_members import NamedMembers
 from .observe import observe, settle, store_observation
 from .outcomes import failed_nodes, has_unknown_outcome, pending_nodes

@@ -4,7 +4,6 @@
 """The module's part of ``wait_timeout``: it describes each known node. The action plugin repeats the run."""
 
 from collections.abc import Mapping
-from dataclasses import replace
 from typing import Any
 
 from .._config.values import parse_duration
@@ -43,8 +42,7 @@ class WaitReporter:
     """
 
     def __init__(self, topology: Topology, state: TopologyState, is_repeated: bool) -> None:
-        state.events.reports_trouble = not is_repeated
-        state.recorder.run = replace(state.recorder.run, counts_time=not is_repeated)
+        state.events.reports_trouble = state.recorder.counts_time = not is_repeated
         self._named, self._state = topology.policy.remove or (), state
         stored = state.store.state
         self._addresses: dict[str, str | None] = {

@@ -5,7 +5,7 @@
 
 from dataclasses import replace
 
-from .._io.run_context import RunContext
+from .._io.run_context import RunMode
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
@@ -28,39 +28,44 @@ _NO_EXTRAS = Extras()
 class Recorder:
     """Advances a topology's state by what its runs read.
 
-    ``run``: what the rules get to know about the current run.
+    ``counts_time``: whether the run's polls bring a removal closer.
     ``caches``: uses the TTLs of all runs to detect DNS answers that came from a cache.
     """
 
-    def __init__(self, store: StateStore, topology: Topology, context: RunContext, copies: ProjectCopies) -> None:
-        self.run = Run(
+    def __init__(self, store: StateStore, topology: Topology, copies: ProjectCopies) -> None:
+        self._run = Run(
             topology.policy,
             hash_topology_on_any_controller(topology),
-            context.job,
-            is_read_only=True,
-            is_scheduled=context.is_scheduled,
+            store.context.job,
+            is_scheduled=store.context.is_scheduled,
             interval=read_installed_interval(),
             is_remote=store.is_remote,
             write_delay=store.write_delay,
         )
-        self.caches = CachedDnsAnswerDetector()
+        self.caches, self.counts_time = CachedDnsAnswerDetector(), True
         self._store, self._copies = store, copies
         self._may_sample = any(one.samples for one in get_capabilities(topology.source))
         self._has_cross_check = has_cross_check(topology.source)
         self._polled_at: float | None = None
 
+    @property
+    def run(self) -> Run:
+        """What the rules get to know about the current run."""
+        is_read_only = self._store.mode not in (RunMode.CHECK, RunMode.APPLY)
+        return replace(self._run, is_read_only=is_read_only, counts_time=self.counts_time)
+
     def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
         """Store a discovery, even a failed one. This also loads what other runs have stored."""
         store, own_list, now = self._store, self._copies.describe_list(discovery), self._store.clock()
         self.caches.record_answers(discovery.answers)
-        self.run = replace(self.run, policy=self.run.policy.with_delay_for(discovery))
+        self._run = replace(self.run, policy=self.run.policy.with_delay_for(discovery))
         answers = (*self.caches.longest.values(), *self.caches.live.values())
         lacks_cross_check = self._has_cross_check and not attempt
         reading = SourceReading(
             self.run, now, discovery, own_list, attempt, answers, self._may_sample, lacks_cross_check
         )
         store.replace_state(lambda state: advance(state, reading), now)
-        self.run = replace(self.run, is_first_round=False)
+        self._run = replace(self.run, is_first_round=False)
         self.caches.record_answers((*store.state.longest.values(), *store.state.polls.answers))
         self._polled_at = now.seconds if store.state.polls.last == now.seconds else None
 

@@ -82,7 +82,7 @@ class TopologyState:
         self.copies = ProjectCopies(self.store, topology, copy)
         self.replicas = Replicas(self.store, copy)
         self.schedule = ScheduleHealth(self.store, context.is_scheduled)
-        self.recorder = Recorder(self.store, topology, context, self.copies)
+        self.recorder = Recorder(self.store, topology, self.copies)
         self.claims = OtherTopologyNodeFinder(topology, backend, self.store, self.warn)
         self.pause = PauseSwitch(self.store, ListedCluster(topology, None, context), [backend] if backend else [])
         self.holds = Holds(self.store)

@@ -183,12 +183,12 @@ class ModuleAction(ActionBase):
                 else:
                     with using_environment(job.environment or {}):
                         result = run_in_process(caller, self.command, {"": request}, log_file, loops, observe)[""]
-                    if self._is_reported(caller) and "warnings" in result:
+                    if context.is_reported and "warnings" in result:
                         name = request.mask_secrets(request.topology)
                         result["warnings"] = warnings_beside_report(name, result, result["warnings"])
                     return result
             for one in loops.values():
-                prepare_hooks_of_loop(one, job.context, "", is_in_process=False)
+                prepare_hooks_of_loop(one, job.context, None)
             with follow_event_files([arguments["events_file"]], observe) if log_file else nullcontext():
                 return self._execute_as_module(job, arguments)
 
@@ -198,8 +198,7 @@ class ModuleAction(ActionBase):
             self._connection.become = None
         environment = list(self._task.environment or ()) if job.environment is None else [job.environment]
         # Ansible takes the warnings of a module before they could be filtered here.
-        context = job.context._replace(is_reported=self._is_reported(job.caller))
-        context = context if job.place.is_local else context._replace(inventories=())  # paths on the controller
+        context = job.context if job.place.is_local else job.context._replace(inventories=())  # the controller's paths
         self._task.environment = [*environment, *filter(None, [context.to_environment()])]
         variables = cast(Result, job.caller.variables)
         with self._reporter.running_module() if self._reporter else nullcontext(), stop_module_on_interrupt():
@@ -213,9 +212,6 @@ class ModuleAction(ActionBase):
             remedy = "Install Python 3.15 on that host, and set ansible_python_interpreter to its path"
             result["msg"] = f"{result.get('msg', '')} {remedy}"
         return result
-
-    def _is_reported(self, caller: Caller) -> bool:
-        return self.kind is Kind.ROLE and caller.is_in_our_playbook
 
 
 @contextmanager

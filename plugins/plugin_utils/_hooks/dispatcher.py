@@ -126,10 +126,8 @@ class Dispatcher:
         is_first = not self._queue
         if not self._queue or self.has_failed_early:
             has_failed, self.has_failed_early = self.has_failed_early, False
-            holder, request = name_holder(os.getpid()), self._request
-            self._queue = open_queue(
-                request.params, request.context, holder, self._hook.timeout, has_failed, loops=True
-            )
+            holder, params, context = name_holder(os.getpid()), self._request.params, self._request.context
+            self._queue = open_queue(params, context, holder, self._hook.timeout, has_failed, loops=True)
         return self._deliver_from(self._queue, is_first)
 
     def _deliver_from(self, queue: EventQueue, is_first: bool) -> float | None:

@@ -23,9 +23,7 @@ _AS_MODULE = (
 )
 
 
-def prepare_hooks_of_loop(
-    topology: TopologyDefinition, context: RunContext, log_file: str, is_in_process: bool = True
-) -> Dispatcher | None:
+def prepare_hooks_of_loop(topology: TopologyDefinition, context: RunContext, log_file: str | None) -> Dispatcher | None:
     """Warn of the hooks that run only when the loop ends. Return the dispatcher if ``on_event`` can run at once."""
     variables, task = topology.variables, topology.caller.task
     options = RoleOptions(variables, topology.resolve)
@@ -35,11 +33,11 @@ def prepare_hooks_of_loop(
     if late := describe_late_hooks(dict(options.task_files())):
         print_warning(f"{subject}: {late}")
     hook = options.event_hook()
-    obstacle = why_no_second_playbook(topology) if is_in_process else _AS_MODULE
+    obstacle = why_no_second_playbook(topology) if log_file else _AS_MODULE
     if hook and obstacle:
         print_warning(f"{subject}: the hook on_event runs only when this loop ends, because {obstacle}")
     if (
-        not hook
+        not (hook and log_file)
         or obstacle
         or not (
             arguments := find_queue_arguments(topology, read_module_defaults(task, topology.caller.templar, _MODULE))

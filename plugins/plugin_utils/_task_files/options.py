@@ -13,7 +13,7 @@ from ...module_utils._config.policy_options import POLICY_SPEC, parse_policy_of_
 from ...module_utils._config.topology import check_driver_supports_options, parse_paused_until, parse_watch_option
 from ...module_utils._config.unused_options import find_unused_in_policy, refuse_unused
 from ...module_utils._drivers.tasks import OPTIONS
-from ...module_utils._io.run_context import RunContext, read_run_context
+from ...module_utils._io.run_context import RunContext
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
 from ...module_utils._results.findings import warnings_beside_report
@@ -51,17 +51,10 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
 
 
 def next_step_from_options(
-    log: Any,
-    strategy: Any,
-    config: Any = None,
-    topology: str = "default",
-    is_reported: bool = False,
-    context: RunContext | None = None,
-    **options: Any,
+    context: RunContext, log: Any, strategy: Any, config: Any = None, topology: str = "default", **options: Any
 ) -> dict[str, Any]:
     """Validate the options of a topology that uses task files, and return the step that the role must run next.
 
-    :param is_reported: whether the playbook prints a report afterwards that includes the result's problems.
     :raises AnsibleActionFail: an option is invalid, or the log of completed steps does not match the replayed run.
     """
     try:
@@ -91,13 +84,15 @@ def next_step_from_options(
             paused_until=parse_paused_until(validated.pop("paused_until")),
             warnings=unused,
         )
-        step, warnings = next_step(strip_ansible_tags(log), wanted, rules, context or read_run_context(), **validated)
+        step, warnings = next_step(strip_ansible_tags(log), wanted, rules, context, **validated)
     except ClusterError as error:
         problem = f"topology {topology!r}: {error}"
     except (PluginError, ValueError) as error:
         problem = str(error)
     else:
-        for warning in warnings_beside_report(topology, step.get("result", {}), warnings) if is_reported else warnings:
+        for warning in (
+            warnings_beside_report(topology, step.get("result", {}), warnings) if context.is_reported else warnings
+        ):
             Display().warning(warning)
         return dict(step)
     raise AnsibleActionFail(problem)

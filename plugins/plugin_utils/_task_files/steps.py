@@ -73,11 +73,9 @@ def next_step(
     :raises OptionError: ``max_rounds`` is less than 1, or a value of ``fail_on`` is not a verdict.
     """
     check_max_rounds(max_rounds)
-    replay = Replay(learned)
-    state = replay.open_state(
-        topology, memory, context=context, converges=not (inspect or check_mode), cluster_file=cluster_file
-    )
-    state.store.skips_writes = check_mode and not inspect
+    replay, context = Replay(learned), context._replace(skips_writes=check_mode and not inspect)
+    converges = not (inspect or check_mode)
+    state = replay.open_state(topology, memory, context=context, converges=converges, cluster_file=cluster_file)
     state.events.has_hook, state.events.hook_id = queue_events, hook_id
     state.events.mask_secrets = lambda value: mask(value, ())
     if clear_holds:

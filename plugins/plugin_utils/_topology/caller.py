@@ -44,7 +44,8 @@ class Caller:
 
     @classmethod
     def of(cls, task: Any, variables: Mapping[str, Any], templar: Templar, kind: Kind = Kind.TASK) -> Caller:
-        return cls(task, variables, templar, task.get_loader(), kind, read_run_context(variables))
+        context = read_run_context(variables)._replace(is_reported=kind is Kind.ROLE and "__playbook_step" in variables)
+        return cls(task, variables, templar, task.get_loader(), kind, context)
 
     @property
     def host(self) -> str:

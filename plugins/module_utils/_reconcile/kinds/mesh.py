@@ -6,6 +6,7 @@
 from collections.abc import Set
 
 from ..._io.debug_log import log_duration
+from ..._io.run_context import RunMode
 from ..._model.findings import NO_ANSWER_CODES
 from ..._model.nodes import COMPLETE, Node
 from ..._model.observation import Observation
@@ -14,7 +15,7 @@ from ..._model.plan import KEEP, PRUNE, Stage
 from ..._planner.protection import is_protected
 from ..._state.rules.readings import Extras
 from ..._state.rules.readings import Stage as ReadingStage
-from ..job import Draft, Job, RunMode
+from ..job import Draft, Job
 from ..observe import observe, settle, store_observation
 from ..outcomes import Outcomes, pruned_nodes
 from ..planning import make_plan

@@ -6,6 +6,7 @@
 from collections.abc import Set
 
 from ..._io.request_guard import RequestBlockedError, guard_requests
+from ..._io.run_context import RunMode
 from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
 from ..._model.observation import Observation
@@ -15,7 +16,7 @@ from ..._state.rules.cluster import without_members
 from ..._state.rules.readings import Extras
 from ..._state.rules.readings import Stage as ReadingStage
 from ..facts import read_gates
-from ..job import Draft, Job, RunMode
+from ..job import Draft, Job
 from ..observe import settle, store_observation
 from ..outcomes import Outcomes, has_unknown_outcome, pending_nodes, pruned_nodes
 from .base import ClusterKind

@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
 
+from ..._io.run_context import RunMode
 from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
 from ..._model.names import abbreviate_names
@@ -44,12 +45,10 @@ _UPDATE = "install the schedule again (in AWX, push the change to its project; r
 class ProjectCopies:
     """Compares this run's node list with the lists of the other copies that share the state.
 
-    ``is_read_only``: whether the run stores no list, as ``status`` and check mode do.
     ``may_lag``: whether the source follows the cluster by itself, and so may be late.
     """
 
     def __init__(self, store: StateStore, topology: Topology, copy: ProjectCopy) -> None:
-        self.is_read_only = True
         self.copy = copy
         self._store, self._topology = store, topology
         self._sources = get_capabilities(topology.source)
@@ -83,8 +82,8 @@ class ProjectCopies:
             revision = _digest(f"{self._query} {self._source_id} {written}")
         key = _digest(self.copy.key if self._reads_project or self.copy.is_unattended else query)
         is_whole = discovery.status == COMPLETE and bool(discovery.nodes or self._topology.policy.allow_empty)
-        query = QUERY_PREFIX + _digest(query)
-        return OwnList(self.copy, entries, key, query, is_whole, self._source_id, revision, not self.is_read_only)
+        query, is_stored = QUERY_PREFIX + _digest(query), self._store.mode is RunMode.APPLY
+        return OwnList(self.copy, entries, key, query, is_whole, self._source_id, revision, is_stored)
 
     def _compare(self, discovery: Discovery) -> tuple[State, OwnList]:
         """Return the run's list, and the state as it is once the list is stored, so that check mode predicts a run."""

@@ -6,6 +6,7 @@
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence, Set
 
+from ..._io.run_context import RunMode
 from ..._model.harm import Baseline, Harm, Hold, HoldStatus, StepKey
 from ..._model.plan import CONNECT
 from ..._model.results import HoldResult
@@ -20,15 +21,16 @@ _RETENTION = 86400.0
 
 
 class Holds:
-    """The holds and the baseline of one topology.
-
-    ``is_read_only``: if True, changes last only for this run, so that it can predict a real run.
-    """
+    """The holds and the baseline of one topology."""
 
     def __init__(self, store: StateStore) -> None:
-        self.is_read_only = False
         self._store = store
         self._preview: State | None = None
+
+    @property
+    def is_read_only(self) -> bool:
+        """Whether changes last only for this run, so that it can predict a real run."""
+        return self._store.mode in (RunMode.INSPECT, RunMode.CHECK)
 
     @property
     def baseline(self) -> Baseline | None:

@@ -5,7 +5,7 @@
 
 from collections.abc import Callable
 
-from ..._io.run_context import BY_HAND, RunContext
+from ..._io.run_context import BY_HAND, RunContext, RunMode
 from ..._model.findings import Finding
 from .backend import Change, ForeignStateError, LostStateError, StateBackend, StateError
 from .clock import ClockReading
@@ -30,7 +30,7 @@ class StateStore:
     ``problem``: the last error that made the back end unusable.
     ``label``: the run's cluster file or schedule, if the state is to remain this file's (see ``namesakes.py``).
     ``has_missed_updates``: whether the last :meth:`read_latest_state` failed.
-    ``skips_writes``: in check mode, updates change only this run's copy of the state.
+    ``mode``: the mode of the reconciler's run, if one has begun. It decides what the state's services store.
     ``is_remote``, ``write_delay``, ``reserve``: see :class:`StateBackend`.
     ``only_reads``: the topology's definition, if this run comes from a cluster file and only reads the cluster.
     """
@@ -50,7 +50,8 @@ class StateStore:
         self.is_remote = bool(backend and backend.is_remote)
         self.write_delay = backend.write_delay if backend else 0.0
         self.reserve = backend.reserve if backend else None
-        self.has_missed_updates = self.skips_writes = self._has_own_copy = False
+        self.has_missed_updates = self._has_own_copy = False
+        self.mode: RunMode | None = None
         self.only_reads: Definition | None = None
         self.state = State(topology)
         self._topology = topology
@@ -125,7 +126,7 @@ class StateStore:
 
         if self.backend:
             try:
-                if self.skips_writes:
+                if self.context.skips_writes or self.mode is RunMode.CHECK:
                     change(self._read_own_copy(self.backend, now))
                     return
                 self.state = self.backend.update(merge_unsaved_state_and_update, now, synced)

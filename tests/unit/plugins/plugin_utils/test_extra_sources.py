@@ -10,6 +10,7 @@ import pytest
 import yaml
 from ansible.errors import AnsibleActionFail
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.source_reader import SourceReader
@@ -93,7 +94,7 @@ def test_mistake_in_a_cluster_file_is_named(extra, message):
 
 def test_task_files_take_one_source():
     with pytest.raises(AnsibleActionFail, match="extra_sources: is not supported by task files"):
-        next_step_from_options([], **with_extra(WORKER))
+        next_step_from_options(read_run_context(), [], **with_extra(WORKER))
 
 
 def test_new_source_keeps_the_directory_but_not_the_timers_or_the_cache():

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 from ansible.errors import AnsibleActionFail
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._task_files import steps as _steps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._task_files.options import (
     next_step_from_options,
@@ -56,7 +57,9 @@ class Cluster:
         """Perform all steps, and return the final one."""
         while True:
             learned = self.steps[-1].get("learned", []) if self.log else []
-            step = next_step_from_options(self.log, learned=json.loads(json.dumps(learned)), **self.options)
+            step = next_step_from_options(
+                read_run_context(), self.log, learned=json.loads(json.dumps(learned)), **self.options
+            )
             self.steps.append(step)
             if step["step"] in ("end", "fail"):
                 return step
@@ -298,13 +301,13 @@ def test_invalid_list_nodes_result_fails_the_run_without_changes(listed: dict[st
 def test_invalid_options_fail_a_task_file_run_at_its_first_step(options: dict[str, Any], expected: str) -> None:
     given = {"strategy": "static", "config": {"nodes": []}, "topology": "web", **options}
     with pytest.raises(AnsibleActionFail, match="topology 'web'") as error:
-        next_step_from_options([], **given)
+        next_step_from_options(read_run_context(), [], **given)
     assert expected in str(error.value)
 
 
 def test_replaying_a_step_log_with_an_unexpected_step_is_an_error() -> None:
     with pytest.raises(AnsibleActionFail, match="entry 0 of the log is 'list' but 'discover'"):
-        next_step_from_options([{"step": "list"}], "static", {"nodes": []})
+        next_step_from_options(read_run_context(), [{"step": "list"}], "static", {"nodes": []})
 
 
 @pytest.mark.parametrize(("status", "extra"), [("complete", ["d"]), ("partial", [])])

@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.request_guard
     RequestBlockedError,
     check_request_allowed,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunMode
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import DataLoss
@@ -23,7 +24,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.executor import PlanExecutor
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_gates
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job import RunMode
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.outcomes import failed_nodes, pruned_nodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_results import (

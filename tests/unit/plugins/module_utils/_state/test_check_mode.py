@@ -7,6 +7,7 @@ import os
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Harm, StepKey
 
 from tests.harness.simulation.cluster import Cluster
@@ -63,8 +64,9 @@ def test_check_ends_holds_and_a_pending_change_only_for_itself(tmp_path):
     runs = Runs(tmp_path, Cluster(THREE))
     runs.open_state().holds.hold_steps(Harm((StepKey("connect", name(4)),), "a key was lost"))
     runs.open_state().table.store_pending_change("connect", name(4), name(1))
+    runs.context = RunContext(skips_writes=True)
     state = runs.open_state()
-    state.store.skips_writes = True
+    runs.context = RunContext()
     state.holds.clear()
     state.table.clear_pending_change()
     state.store.start_round()

@@ -6,6 +6,7 @@
 from dataclasses import replace
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunMode
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_absence_evidence
@@ -40,8 +41,7 @@ def open_copy(tmp_path):
     def open_state(copy, source=WRITTEN, is_read_only=False, **policy):
         runs = Runs(tmp_path, Cluster(THREE), policy=policy, **source)
         state = TopologyState(runs.topology, StateFiles(str(tmp_path / "state"), runs.clock), copy=copy)
-        if not is_read_only:
-            state.copies.is_read_only = False
+        state.store.mode = RunMode.INSPECT if is_read_only else RunMode.APPLY
         return state
 
     return open_state

@@ -6,7 +6,7 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext, RunMode
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_absence_evidence
@@ -45,8 +45,7 @@ class Polls(Runs):
         backend = StateFiles(str(self.folder), self.clock)
         backend.is_remote = self.is_remote
         state = TopologyState(self.topology, backend, **options)
-        state.copies.is_read_only = False
-        state.recorder.run = replace(state.recorder.run, is_read_only=self.is_read_only)
+        state.store.mode = RunMode.INSPECT if self.is_read_only else RunMode.APPLY
         return state
 
     def observe(self):
