@@ -14,7 +14,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._private_api import hide_task_source
-from ..module_utils._state.storage.schedules import ScheduleRecord, public_record_path
+from ..module_utils._state.identity.schedules import ScheduleRecord, public_record_path
 from ..plugin_utils._inventory.cluster_file import describe_late_hooks
 from ..plugin_utils._inventory.extra_vars import describe_dropped_words
 from ..plugin_utils._inventory.source_options import PluginError

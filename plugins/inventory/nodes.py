@@ -206,8 +206,8 @@ from ..plugin_utils._inventory.cluster_file import (
 )
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.group_variables import keep_run_inventory
-from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.machines import DISCOVERED_VARIABLE
+from ..plugin_utils._inventory.misplaced_options import find_slips
 from ..plugin_utils._inventory.other_inventories import IS_READING_GROUPS, OtherInventories
 from ..plugin_utils._inventory.placement import Placement
 from ..plugin_utils._inventory.playbooks import needs_topology_hosts

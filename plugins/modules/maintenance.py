@@ -286,8 +286,8 @@ from ..module_utils._model.errors import OptionError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._results.events_file import EventsFile
+from ..module_utils._state.places.location import locate_state
 from ..module_utils._state.safeguards.maintenance import RUNNING, STOPPED
-from ..module_utils._state.storage.location import locate_state
 from ..module_utils._state.topology_state import open_state
 
 _MAX_EXPIRY = 366 * 86400.0

@@ -114,11 +114,11 @@ from ..module_utils._model.errors import OptionError
 from ..module_utils._model.findings import Code
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
+from ..module_utils._state.document.clock import format_utc
+from ..module_utils._state.document.records import Pause
 from ..module_utils._state.safeguards.pause import describe_end, describe_pause
 from ..module_utils._state.safeguards.pause_change import PauseChange
 from ..module_utils._state.storage.backend import StateError
-from ..module_utils._state.storage.clock import format_utc
-from ..module_utils._state.storage.records import Pause
 from ..module_utils._state.topology_state import open_state
 
 _MAX_PAUSE_SECONDS = 999_999_999 * 86400

@@ -72,9 +72,9 @@ from ..module_utils._config.topology import parse_topology
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
-from ..module_utils._state.storage.copying import copy_state, find_state_to_copy
-from ..module_utils._state.storage.location import locate_state
-from ..module_utils._state.storage.namesakes import ListedCluster
+from ..module_utils._state.identity.namesakes import ListedCluster
+from ..module_utils._state.places.copying import copy_state, find_state_to_copy
+from ..module_utils._state.places.location import locate_state
 
 
 def run_module(request: CommandRequest) -> ModuleResult:

@@ -10,7 +10,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading, now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading, now
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.clusters import with_warnings

@@ -11,8 +11,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from unittest import mock
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import files as state_file
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.private_files import NEW_SUFFIX
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories import files as state_file
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.private_files import NEW_SUFFIX
 
 
 @contextmanager

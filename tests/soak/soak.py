@@ -28,7 +28,7 @@ from pathlib import Path
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import get_declared_options
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps import lease
 
 from tests.harness.kubernetes.double import RealCluster
 from tests.harness.kubernetes.own_cluster import own_cluster

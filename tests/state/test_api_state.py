@@ -21,16 +21,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import NodeListSnapshot
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.copying import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps import lease
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.places.copying import (
     copy_state,
     find_state_to_copy,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.location import locate_state
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.places.location import locate_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import Stage
 
 from tests.harness.kubernetes.relay import relay_to
 from tests.harness.paths import ROOT

@@ -6,7 +6,7 @@
 import asyncio
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord, Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord, Pause
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Clock, RunsWithMemory, pruned, refusals

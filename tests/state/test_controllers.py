@@ -12,9 +12,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import EtcdDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps import lease
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps.config_map import StateConfigMap
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.config_map import StateConfigMap
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.ansible import inventories

@@ -13,8 +13,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._loop.timing impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Hold
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps import lease
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, beams, is_whole, join, wait_whole

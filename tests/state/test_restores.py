@@ -7,12 +7,12 @@ import json
 import time
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.copying import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.places.copying import (
     copy_state,
     find_state_to_copy,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.location import locate_state
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.places.location import locate_state
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import RunsWithMemory, pruned, refusals

@@ -10,7 +10,7 @@ from .._model.plan import CONNECT
 from .._model.reasons import Reason
 from .._rules.base import describe_wait_for_silent_members
 from .._rules.tables.replaceable import ReplaceableMemberRules
-from .._state.rules.readings import Extras, Stage
+from .._state.transitions.readings import Extras, Stage
 from .ownership import refuse_if_other_play_holds
 from .poll import ClusterPoll
 from .reconnect import Reconnector

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 
 from .._model.findings import Refusal
 from .._model.reasons import Reason
+from .._state.document.clock import format_utc
+from .._state.document.records import MaintenanceRecord
 from .._state.safeguards.maintenance import describe_other_controller, is_process_on_this_host, pid_if_still_running
-from .._state.storage.clock import format_utc
-from .._state.storage.records import MaintenanceRecord
 from .._state.topology_state import TopologyState
 from .request import MaintenanceRequest
 

@@ -19,9 +19,9 @@ from .._reconcile.debug_log import log_observation
 from .._reconcile.facts import with_stored_facts
 from .._reconcile.observe import read_cluster
 from .._rules.stopping import StopRules
-from .._state.rules.readings import Stage
-from .._state.storage.records import MaintenanceRecord
+from .._state.document.records import MaintenanceRecord
 from .._state.topology_state import TopologyState
+from .._state.transitions.readings import Stage
 
 _DISCOVERY_INTERVAL = 2.0
 """Seconds for which a discovery is reused. A member may come back at another address."""

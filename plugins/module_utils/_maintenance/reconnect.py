@@ -17,9 +17,9 @@ from .._model.outcomes import Done
 from .._model.plan import PRUNE, Action, Plan
 from .._model.policy import Policy
 from .._planner.plan import StoredFacts, plan
-from .._reconcile.executor import PlanExecutor
+from .._reconcile.apply.executor import PlanExecutor
+from .._reconcile.apply.paths import find_broken_paths
 from .._reconcile.facts import read_gates
-from .._reconcile.paths import find_broken_paths
 from .._results.record import RunRecord
 from .._state.safeguards.pause import PauseSwitch
 from .._state.topology_state import TopologyState

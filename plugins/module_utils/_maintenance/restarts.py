@@ -7,8 +7,8 @@ Until then the member looks healthy, so the next member would be allowed to stop
 """
 
 from .._model.findings import Code, Finding
+from .._state.document.records import MaintenanceRecord
 from .._state.safeguards.maintenance import STOPPED
-from .._state.storage.records import MaintenanceRecord
 from .poll import ClusterPoll
 from .request import MaintenanceRequest
 from .selection import Selection

@@ -28,10 +28,10 @@ from .._reconcile.machines import find_machines, list_labels
 from .._reconcile.runs import run_and_close_driver, run_in_new_event_loop
 from .._results.events import Emit
 from .._results.findings import finding_to_result, format_warnings, group_findings
-from .._state.rules.cluster import describe_mismatch
-from .._state.rules.readings import Stage
-from .._state.storage.clock import iso_time
+from .._state.document.clock import iso_time
 from .._state.topology_state import TopologyState
+from .._state.transitions.cluster import describe_mismatch
+from .._state.transitions.readings import Stage
 from .._strategies.registry import discover
 from .begin import Beginning
 from .end import end_maintenance

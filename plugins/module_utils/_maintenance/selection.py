@@ -13,8 +13,8 @@ from .._model.machines import members_on_same_machine
 from .._model.names import abbreviate_names, natural_sorted
 from .._reconcile.machines import Placement
 from .._results.node_explanation import matching_nodes
+from .._state.document.records import MaintenanceRecord
 from .._state.safeguards.maintenance import key_by_current_name
-from .._state.storage.records import MaintenanceRecord
 from .poll import ClusterPoll
 from .request import MaintenanceRequest
 

@@ -19,9 +19,9 @@ from .._results.identities import identify_removed_member
 from .._results.record import FLAPPING_REASONS, RunRecord
 from .._results.roster import Sighting, compare_rosters, update_roster
 from .._results.symptoms import Examination, find_terminating
+from .._state.document.clock import format_utc
 from .._state.events.event_log import VERDICT, Event, News
 from .._state.safeguards.maintenance import is_abandoned
-from .._state.storage.clock import format_utc
 from .._state.topology_state import TopologyState
 lazy from .._model.machines import identify_members
 lazy from .._results.outsiders import describe_outsider, find_outsiders, identify_pods

@@ -12,11 +12,11 @@ from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence
 from .._planner.gates import ChangeBlockers
 from .._rules.base import Rules
-from .._state.rules.cluster import describe_mismatch, with_known_fork
-from .._state.rules.nodes import find_once_listed, find_only_generated, find_pods, find_successors
+from .._state.document.clock import format_utc
 from .._state.safeguards.maintenance import is_abandoned
-from .._state.storage.clock import format_utc
 from .._state.topology_state import TopologyState
+from .._state.transitions.cluster import describe_mismatch, with_known_fork
+from .._state.transitions.nodes import find_once_listed, find_only_generated, find_pods, find_successors
 
 _ABANDONED = "A rolling restart has stopped here. Repair the member, and run rolling again. It stays, because"
 

@@ -20,8 +20,8 @@ from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
-from .connect_history import ConnectHistory
-from .harm_watch import HarmWatch
+from .apply.connect_history import ConnectHistory
+from .apply.harm_watch import HarmWatch
 
 type PollSource = Callable[[int, float], Awaitable[Discovery]]
 """Queries the source. Its arguments are the attempt number within the round, from 0, and the seconds to wait first."""

@@ -16,8 +16,8 @@ from .._model.policy import Policy
 from .._planner.candidates import prune_candidates
 from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members, find_members_of_pod
 from .._results.record import RunRecord
-from .._state.rules.nodes import find_pods
 from .._state.topology_state import TopologyState
+from .._state.transitions.nodes import find_pods
 lazy from .machines import read_known_names
 
 

@@ -14,9 +14,9 @@ from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.policy import Policy
 from .._results.address_advice import with_address_advice, with_port_forward_advice
-from .._state.rules.readings import Extras, Stage
 from .._state.safeguards.aliases import find_aliases_elsewhere
 from .._state.topology_state import TopologyState
+from .._state.transitions.readings import Extras, Stage
 from .._strategies.registry import get_declared_options
 from .debug_log import log_observation
 from .job import Draft, Job

@@ -17,12 +17,12 @@ from .._model.options import Topology
 from .._model.reasons import Reason
 from .._results.module_results import ok_to_stop_to_result
 from .._results.record import RunRecord
+from .._state.document.clock import iso_time
 from .._state.events.backlog import describe_backlog
 from .._state.storage.backend import StateError
-from .._state.storage.clock import iso_time
 from .._state.topology_state import TopologyState
 from .announcer import Announcer
-from .executor import PlanExecutor
+from .apply.executor import PlanExecutor
 from .job import Job, LastSeen, PollSource, WorkLeft
 from .named_members import NamedMembers
 from .round import Round

@@ -21,18 +21,18 @@ from .._model.observation import Observation
 from .._model.plan import CONNECT
 from .._model.reasons import Reason
 from .._planner.candidates import prune_candidates
-from .._state.rules.readings import Extras, Stage
+from .._state.transitions.readings import Extras, Stage
 from .._strategies.registry import has_cross_check
+from .apply.executor import PlanExecutor
+from .apply.outcomes import failed_nodes, has_unknown_outcome, pending_nodes
+from .apply.paths import find_broken_paths
 from .discover import discover, renew_stale_answers, repeat_discovery
-from .executor import PlanExecutor
 from .facts import with_stored_facts
 from .job import Draft, Job, WorkLeft
 from .named_members import NamedMembers
 from .observe import observe, settle, store_observation
-from .outcomes import failed_nodes, has_unknown_outcome, pending_nodes
-from .paths import find_broken_paths
 from .planning import describe_stale_answers, make_final_plan, make_plan
-lazy from .locking import Access, acquire_lock, keep_plain_connects
+lazy from .apply.locking import Access, acquire_lock, keep_plain_connects
 
 
 class Round:

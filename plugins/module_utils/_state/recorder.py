@@ -15,12 +15,12 @@ from .._rules.base import Rules
 from .._strategies.registry import get_capabilities, has_cross_check
 from .copies.project_copies import ProjectCopies
 from .events.schedule_health import read_installed_interval
-from .rules.advance import advance
-from .rules.cluster import must_be_durable
-from .rules.readings import ClusterReading, Extras, Run, SourceReading, Stage
-from .rules.timers import open_counter
-from .storage.identity import hash_topology_on_any_controller
+from .storage.digests import hash_topology_on_any_controller
 from .storage.store import StateStore
+from .transitions.advance import advance
+from .transitions.cluster import must_be_durable
+from .transitions.readings import ClusterReading, Extras, Run, SourceReading, Stage
+from .transitions.timers import open_counter
 
 _NO_EXTRAS = Extras()
 

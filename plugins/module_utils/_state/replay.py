@@ -12,10 +12,10 @@ from typing import Any, cast
 
 from .._model.findings import Code, Finding
 from .._model.options import Topology
-from .storage import clock
+from .document import clock
+from .document.clock import ClockReading
+from .document.schema import State, decode_state, encode_state
 from .storage.backend import Change, ForeignStateError, Lock, LostStateError, StateBackend, StateError, StoredState
-from .storage.clock import ClockReading
-from .storage.schema import State, decode_state, encode_state
 from .topology_state import TopologyState, open_state
 
 _ERRORS = {kind.__name__: kind for kind in (ForeignStateError, LostStateError)}

@@ -17,11 +17,17 @@ from .._model.results import StateSummary
 from .copies.identity import identify_copy
 from .copies.project_copies import ProjectCopies
 from .copies.replicas import Replicas
+from .directories.directory import check_free_space
+from .document.clock import ClockReading, iso_time, now
+from .document.known_nodes import KnownNode, KnownNodes
 from .events.event_log import EventLog
 from .events.run_log import RunLog
 from .events.schedule_health import ScheduleHealth
+from .identity.namesakes import ListedCluster
+from .identity.schedules import HOMES
+from .places.known_schedules import describe_for_record
+from .places.location import StateLocation, describe_unseen_maintenance, locate_state, turns_state_off
 from .recorder import Recorder
-from .rules.readings import ProjectCopy
 from .safeguards.claims import OtherTopologyNodeFinder
 from .safeguards.evictions import Evictions
 from .safeguards.holds import Holds
@@ -31,16 +37,10 @@ from .safeguards.pause import PauseSwitch
 from .safeguards.processes import MemberProcesses
 from .safeguards.prune_budget import PruneBudget
 from .storage.backend import Lock, StateBackend, StateError
-from .storage.clock import ClockReading, iso_time, now
-from .storage.directory import check_free_space
 from .storage.jobs import ends_with_container
-from .storage.known_nodes import KnownNode, KnownNodes
-from .storage.known_schedules import describe_for_record
-from .storage.location import StateLocation, describe_unseen_maintenance, locate_state, turns_state_off
-from .storage.namesakes import ListedCluster
-from .storage.schedules import HOMES
 from .storage.store import StateStore
-lazy from .storage.definitions import read_definition
+from .transitions.readings import ProjectCopy
+lazy from .identity.definitions import read_definition
 
 _NO_STATE = "This run shares no state with earlier or later runs, so policy.max_prune counts only its own prunes"
 _ONLY_COPY = ProjectCopy()

@@ -19,7 +19,7 @@ from .._topology.find import find_in_inventory
 from .._topology.layers import SETTINGS
 from .._topology.place import Target, find_place
 from .jobs import Job, build_job
-lazy from ...module_utils._state.storage.location import turns_state_off  # a discovery needs no state
+lazy from ...module_utils._state.places.location import turns_state_off  # a discovery needs no state
 
 _STATE_OPTIONS = ("config", "driver", "extra_sources", "memory", "policy.scope")
 """The options that, with the name, select a topology's stored state."""

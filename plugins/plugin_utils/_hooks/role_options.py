@@ -15,7 +15,7 @@ from ansible.module_utils.datatag import native_type_name
 from ...module_utils._config.values import parse_duration, total_loop_duration_seconds
 from ...module_utils._model.errors import OptionError
 from ...module_utils._reconcile.event_delivery import DEFAULT_TIMEOUT
-from ...module_utils._state.storage.location import turns_state_off
+from ...module_utils._state.places.location import turns_state_off
 from .._report.trial import TRIAL_VARIABLE
 from .located_events import HOOKS
 lazy from .hook import Hook

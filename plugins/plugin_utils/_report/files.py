@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ...module_utils._state.directories.private_files import try_to_lock
 from ...module_utils._state.storage.backend import StateError
-from ...module_utils._state.storage.private_files import try_to_lock
 
 _MAX_DIFF_LENGTH = 100_000
 _LOCK_TIMEOUT = 10.0

@@ -13,8 +13,8 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from ...module_utils._io.run_context import SCHEDULE_VARIABLE
-from ...module_utils._state.storage.definitions import defines_topology
-from ...module_utils._state.storage.schedules import read_public_record
+from ...module_utils._state.identity.definitions import defines_topology
+from ...module_utils._state.identity.schedules import read_public_record
 
 _SCHEDULE = "schedule:"
 

@@ -8,7 +8,7 @@ from itertools import combinations
 
 from markupsafe import Markup
 
-from .layout import NODE_RADIUS, GraphLayout, Point, lay_out_graph
+from .graph_positions import NODE_RADIUS, GraphLayout, Point, lay_out_graph
 from .markup import build_element
 from .topology_result import BOTH, NONE, ONE_END, TopologyResult
 from .words import format_count

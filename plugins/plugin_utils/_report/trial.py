@@ -17,8 +17,8 @@ from typing import Any, NamedTuple
 from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.findings import SCHEDULE_CODES, Code
 from ...module_utils._model.reasons import Reason, Verdict
-from ...module_utils._state.storage.known_schedules import TRIAL_KEY
-from ...module_utils._state.storage.schedules import HOMES
+from ...module_utils._state.identity.schedules import HOMES
+from ...module_utils._state.places.known_schedules import TRIAL_KEY
 from .topology_result import TopologyResult
 from .words import topology_status
 

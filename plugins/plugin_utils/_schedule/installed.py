@@ -9,8 +9,8 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from ...module_utils._state.storage.definitions import parse_topologies
-from ...module_utils._state.storage.schedules import ScheduleRecord, parse_record
+from ...module_utils._state.identity.definitions import parse_topologies
+from ...module_utils._state.identity.schedules import ScheduleRecord, parse_record
 from .scheduled_cluster import describe_schedule
 
 _ANNOTATION = "selfheal.cluster/heals"

@@ -20,7 +20,7 @@ from ...module_utils._io.yaml_text import AliasError, VaultEncrypted, YamlError,
 from ...module_utils._kubernetes.names import is_dns_label
 from ...module_utils._kubernetes.resources import RESOURCES
 from ...module_utils._model.errors import OptionError
-from ...module_utils._state.storage.address import (
+from ...module_utils._state.config_maps.address import (
     POD_CREDENTIALS,
     SCHEME,
     KubernetesAddress,
@@ -29,7 +29,7 @@ from ...module_utils._state.storage.address import (
 )
 from ...module_utils._strategies import registry as strategies
 from .._inventory.cluster_file import check_keys, check_topology_name
-from .._inventory.layout import find_slips
+from .._inventory.misplaced_options import find_slips
 from .._inventory.source_options import PluginError
 from .mentions import is_template
 from .plain_secrets import find_secret_argument, find_secret_url_line

@@ -12,16 +12,16 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
+from ...module_utils._state.config_maps.address import SCHEME
+from ...module_utils._state.directories.files import StateFiles
+from ...module_utils._state.document.clock import iso_time, now
+from ...module_utils._state.document.schema import State
+from ...module_utils._state.identity import schedules
+from ...module_utils._state.identity.definitions import defines_topology, hash_written_source, read_topologies
+from ...module_utils._state.identity.namesakes import label_file, label_inventories
+from ...module_utils._state.identity.sameness import ClusterDescription, Likeness, compare_clusters
 from ...module_utils._state.safeguards.other_pauses import StoredPause, list_pauses
 from ...module_utils._state.safeguards.pause import describe_pause
-from ...module_utils._state.storage import schedules
-from ...module_utils._state.storage.address import SCHEME
-from ...module_utils._state.storage.clock import iso_time, now
-from ...module_utils._state.storage.definitions import defines_topology, hash_written_source, read_topologies
-from ...module_utils._state.storage.files import StateFiles
-from ...module_utils._state.storage.namesakes import label_file, label_inventories
-from ...module_utils._state.storage.sameness import ClusterDescription, Likeness, compare_clusters
-from ...module_utils._state.storage.schema import State
 from .._inventory.raw_text import is_cluster_file
 from .._inventory.source_options import PluginError
 from .scheduled_cluster import describe_scheduled_cluster

@@ -4,8 +4,8 @@
 """Compares a new installation with the installed schedule of the same name, for every back end."""
 
 from ...module_utils._model.names import abbreviate_names
-from ...module_utils._state.storage.sameness import is_other_scheduled_cluster
-from ...module_utils._state.storage.schedules import ScheduleRecord
+from ...module_utils._state.identity.sameness import is_other_scheduled_cluster
+from ...module_utils._state.identity.schedules import ScheduleRecord
 from .._inventory.source_options import PluginError
 
 

@@ -12,9 +12,9 @@ from ...module_utils._config.topology import parse_topology_for_state
 from ...module_utils._config.values import parse_time
 from ...module_utils._model.errors import ClusterError, OptionError
 from ...module_utils._model.options import Topology
-from ...module_utils._state.storage.definitions import hash_written_source, read_definition
-from ...module_utils._state.storage.known_schedules import describe_place, describe_topology
-from ...module_utils._state.storage.schedules import ScheduleRecord
+from ...module_utils._state.identity.definitions import hash_written_source, read_definition
+from ...module_utils._state.identity.schedules import ScheduleRecord
+from ...module_utils._state.places.known_schedules import describe_place, describe_topology
 from ...module_utils._strategies import registry as strategies
 
 _ACCESS_OPTIONS = ("host", "context")

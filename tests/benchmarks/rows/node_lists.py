@@ -13,7 +13,7 @@ from unittest import mock
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._state import topology_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.project_copies import ProjectCopies
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules import advance, lists
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions import advance, lists
 
 from tests.benchmarks.commands import static
 from tests.benchmarks.findings import Finding

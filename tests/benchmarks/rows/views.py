@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.forms import (
     erlang_call,
     erlang_operator,
     erlang_variable,

@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forwarded_transport import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.forwarded_transport import (
     PortForwardTransport,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod

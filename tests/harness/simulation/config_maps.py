@@ -9,8 +9,8 @@ from collections.abc import Callable
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.config_maps import ConfigMap, ConflictError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import namespace, state_object
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading, iso_time
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps import namespace, state_object
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading, iso_time
 
 
 class SimulatedConfigMaps:

@@ -7,10 +7,10 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.event_queue import EventQueue
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
 
 from tests.harness.simulation.runs import Runs
 

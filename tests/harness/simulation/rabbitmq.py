@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import NodesGroupedByCluster
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.clusters import NodesGroupedByCluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     Definition,
     RabbitNodeStatus,

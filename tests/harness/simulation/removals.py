@@ -32,8 +32,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
     membership_result,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.schedule_health import INTERVAL_VARIABLE
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import refusal_problems

@@ -23,11 +23,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
     membership_result,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import with_records
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.directory import topology_directory
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.directory import topology_directory
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState, open_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.nodes import with_records
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 

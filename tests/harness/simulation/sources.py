@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading
 
 CACHES = ("cache", "cache that serves expired records", "cache that other clients fill")
 RESOLVERS = ("nameserver", *CACHES)

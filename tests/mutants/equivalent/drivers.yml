@@ -33,39 +33,39 @@
   original: 'if heir and heir in shards.desired:'
   mutated: 'if True and heir in shards.desired:'
   reason: None is never a desired node. The check narrows the type for mypy.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: BaseTableDriver._read_node
   original: 'if now() - start >= 0.9 * self.timeout:'
   mutated: 'if now() - start > 0.9 * self.timeout:'
   reason: Timing only. It differs only at the very instant of the limit.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: BaseTableDriver._apply_with_retry
   original: 'if now() > deadline:'
   mutated: 'if now() >= deadline:'
   reason: Timing only. It differs only at the very instant of the limit.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: BaseTableDriver._apply_and_verify
   original: entry = self.table.by_name.get(action.node) if self.table else None
   mutated: entry = self.table.by_name.get(action.node) if True else None
   reason: A member has responded, so there is a table. The condition is for the type checker.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: TableDriver.read_cluster
   original: unreachable = dict(zip(unreachable, await asyncio.gather(*explained), strict=True)) if
     unreachable else {}
   mutated: unreachable = dict(zip(unreachable, await asyncio.gather(*explained), strict=True)) if True else {}
   reason: Both branches give an empty dictionary.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: TableDriver.read_cluster
   original: unreachable[name] = Unreachable.from_finding(found.get(name) or explain_unusable_report(one,
     reports))
   mutated: unreachable[name] = Unreachable.from_finding(False or explain_unusable_report(one, reports))
   reason: Wording only. The node is unreachable with either finding.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: TableDriver.read_cluster
   original: 'if links:'
   mutated: 'if False:'
   reason: Wording only. The findings explain why a link is down.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: TableDriver.read_cluster
   original:
     - 'if why and entry.start_instructions and (entry.state == DEAD or (entry.state == SILENT and why.refused)):'
@@ -74,17 +74,17 @@
     - why = Unreachable((_MOVED if has_moved else _LISTED_TWICE).format(other), Code.WRONG_IDENTITY)
   reason: Wording only. These lines choose the cause and the remedy for a node that counts as unreachable
     anyway.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: TableDriver._add_connections_and_addresses
   original: 'if not snapshot.is_fully_connected:'
   mutated: 'if True:'
   reason: The members' connections affect the table only if one is missing.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: TableDriver._add_connections_and_addresses
   original: 'if silent or not snapshot.is_fully_connected:'
   mutated: 'if True:'
   reason: Timing only. Host names are also resolved for a healthy cluster.
-- file: _drivers/table_driver.py
+- file: _drivers/tables/table_driver.py
   function: explain_unusable_report
   reason: Wording only. It chooses the finding for a node when there is no member table, and so no step.
 - file: _drivers/external/programs/mongodb.py

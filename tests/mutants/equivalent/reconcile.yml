@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Mutants in _reconcile and _loop that need no test, each with its reason. See "Mutation tests" in tests/README.md.
 ---
-- file: _reconcile/executor.py
+- file: _reconcile/apply/executor.py
   function: PlanExecutor._perform_stage.report_outcome
   original: log_outcome(action, outcome, now() - start)
   mutated: log_outcome(action, outcome, now() + start)
@@ -30,22 +30,22 @@
 - file: _loop/timing.py
   function: LoopTiming.description
   reason: Wording only.
-- file: _reconcile/harm_watch.py
+- file: _reconcile/apply/harm_watch.py
   function: HarmWatch.find_harm
   original: harm = find_harm(expected, now, await self._driver.find_broken_paths(lost) if lost else ())
   mutated: harm = find_harm(expected, now, await self._driver.find_broken_paths(lost) if True else ())
   reason: Without pairs, the driver tests no path.
-- file: _reconcile/harm_watch.py
+- file: _reconcile/apply/harm_watch.py
   function: HarmWatch.find_harm
   original: elif not baseline.is_complete and (
   mutated: elif True and (
   reason: A complete baseline would be replaced by itself.
-- file: _reconcile/harm_watch.py
+- file: _reconcile/apply/harm_watch.py
   function: HarmWatch.find_connects_to_undo
   original: 'if not holds or not self._driver.undoes_connects or self._state.pause.pause_message():'
   mutated: 'if False or not self._driver.undoes_connects or self._state.pause.pause_message():'
   reason: Without holds, the result is empty anyway.
-- file: _reconcile/paths.py
+- file: _reconcile/apply/paths.py
   function: find_broken_paths
   original: 'if not (driver.tests_paths and plan.connects):'
   mutated: 'if not (driver.tests_paths and True):'
@@ -74,7 +74,7 @@
   original: 'if not changed.is_set():'
   mutated: 'if True:'
   reason: Timing only. It differs only for a round that is already overdue.
-- file: _reconcile/connect_history.py
+- file: _reconcile/apply/connect_history.py
   function: ConnectHistory.count_recent
   original: if one.until > now and one.incarnation == observation.incarnations.get(one.node)
   mutated: if one.until >= now and one.incarnation == observation.incarnations.get(one.node)

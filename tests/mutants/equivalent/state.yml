@@ -13,22 +13,22 @@
   original: now + min(_FIRST_DELAY * 2 ** min(attempts - 1, 16), _LONGEST_DELAY) if harm.mesh else None,
   mutated: now + min(_FIRST_DELAY * 2 ** min(attempts - 1, 15), _LONGEST_DELAY) if harm.mesh else None,
   reason: Any exponent from 6 on gives the longest delay. The limit only prevents an overflow.
-- file: _state/rules/forgetting.py
+- file: _state/transitions/forgetting.py
   function: _find_ended_evictions
   original: 'if not (evictions and observation.views):'
   mutated: 'if not (True and observation.views):'
   reason: Without evictions, none ends. The condition saves comparing the lists.
-- file: _state/rules/nodes.py
+- file: _state/transitions/nodes.py
   function: _find_joined_nodes
   original: 'if observation.is_full_mesh:'
   mutated: 'if False:'
   reason: A full mesh is one island. The condition saves the search.
-- file: _state/rules/nodes.py
+- file: _state/transitions/nodes.py
   function: record_unknown_to_schedule
   original: 'candidates = prune_candidates(discovery, observation, reading.run.policy) if found else ()'
   mutated: 'candidates = prune_candidates(discovery, observation, reading.run.policy) if True else ()'
   reason: An empty set stays empty. The condition saves finding the candidates.
-- file: _state/rules/timers.py
+- file: _state/transitions/timers.py
   function: record_poll
   original: 'if discovery.status == FAILED:'
   mutated: 'if False:'
@@ -69,22 +69,22 @@
   original: cache = get_shared_instance(_PausedStatesCache) or _PausedStatesCache()
   mutated: cache = False or _PausedStatesCache()
   reason: The cache only saves time.
-- file: _state/storage/namesakes.py
+- file: _state/identity/namesakes.py
   function: ListedCluster.__init__
   original: self.topology, self.file, self.is_confirmed = topology, file or "", False
   mutated: self.topology, self.file, self.is_confirmed = topology, file or False, False
   reason: Both values mean that the run has no file.
-- file: _state/storage/namesakes.py
+- file: _state/identity/namesakes.py
   function: ListedCluster._has_nodes_of
   original: 'if not other.last_nodes:'
   mutated: 'if False:'
   reason: The condition only saves a discovery.
-- file: _state/storage/known_schedules.py
+- file: _state/places/known_schedules.py
   function: describe_topology
   original: '"nodes": {node.name: node.address for node in discovery.nodes} if discovery and is_lasting else {},'
   mutated: '"nodes": {node.name: node.address for node in discovery.nodes} if True and is_lasting else {},'
   reason: Only a discovery can be lasting.
-- file: _state/storage/known_schedules.py
+- file: _state/places/known_schedules.py
   function: _select_topologies
   original: 'elif stored.nodes.keys() & own.nodes.keys() or (own.is_live and stored.sources == own.sources):'
   mutated:

@@ -24,7 +24,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NoReturn
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lease import DURATION
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps.lease import DURATION
 
 from tests.harness.http_service import status
 from tests.soak.ordinary.alerts import find_firing_alerts

@@ -12,9 +12,9 @@ import time
 from collections.abc import Callable
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.trouble import HOOK
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import iso_time, now
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import iso_time, now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State
 
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.http_service import status

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.driver import ErlangDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import graph
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import harm_watch
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.apply import harm_watch
 
 from tests.harness.erlang.beam import Beam, beam, beams, join, wait_whole
 from tests.harness.erlang.clusters import NO_GUESTS, SLOW_TICKS, lost_links, run_once, topology

@@ -7,7 +7,7 @@ import asyncio
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.forms import (
     EMPTY,
     erlang_atom,
     erlang_match,

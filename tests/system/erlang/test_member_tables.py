@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.table_systems import RABBITMQ
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, is_whole, join, wait_whole

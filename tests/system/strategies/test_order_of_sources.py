@@ -7,7 +7,7 @@ import time
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import COOKIE, beams

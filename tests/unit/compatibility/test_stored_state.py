@@ -10,16 +10,16 @@ from pathlib import Path
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.lists import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document import records
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import decode_state, encode_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.lists import (
     find_in_other_lists,
     find_removed,
     with_list,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import OwnList, ProjectCopy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import records
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import decode_state, encode_state
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import OwnList, ProjectCopy
 
 STATE = Path(__file__).with_name("state-v1")
 """Written by commit 4cf7f7b for the topologies below, with a clock that ended at NOW."""

@@ -11,7 +11,7 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.version import read_version
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules import runs as rules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions import runs as rules
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import state_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 

@@ -23,7 +23,7 @@ assert results["chat"]["status"] == "complete", results
 _NOT_FOR_A_DISCOVERY = re.compile(
     r"\._(erldist|loop|maintenance|monitor|planner|reconcile|report|rules)\."
     r"|\._state\."
-    r"|\._drivers\.(base|table_driver|tasks|.+\.driver)$"
+    r"|\._drivers\.(base|tables|tasks|.+\.driver)$"
 )
 
 
@@ -71,7 +71,7 @@ def test_membership_loads_no_loop_or_monitor_until_a_task_loops() -> None:
 _STOP_AT_LOCK = f"""
 import asyncio, os
 from {_PLUGINS}.module_utils._drivers.registry import import_driver
-from {_PLUGINS}.module_utils._reconcile.locking import acquire_lock
+from {_PLUGINS}.module_utils._reconcile.apply.locking import acquire_lock
 
 class Job:
     @property
@@ -117,9 +117,9 @@ def test_loop_loads_its_own_driver_and_strategies_and_no_library() -> None:
 
 
 _NOT_FOR_A_HEALTHY_MESH = (
-    r"\.(_drivers\.(?:table_driver|(?!erlang)\w+\.driver|erlang\.(?:connector|pruner|joins|fence|table_probe|retries))"
-    r"|_drivers\.common\.beam\.(?:paths|probe)|_kubernetes\.(?!names)\w+|_loop\.(?!timing)\w+|_maintenance|_schedule"
-    r"|_planner\.(?:prune|harm|delay|separation)|_reconcile\.(?:locking|kinds\.table|wait_status)"
+    r"\.(_drivers\.(?:tables|(?!erlang)\w+\.driver|erlang\.(?:connector|pruner|joins|fence|table_probe|retries))"
+    r"|_drivers\.beam\.(?:paths|probe)|_kubernetes\.(?!names)\w+|_loop\.(?!timing)\w+|_maintenance|_schedule"
+    r"|_planner\.(?:prune|harm|delay|separation)|_reconcile\.(?:apply\.locking|kinds\.table|wait_status)"
     r"|_rules\.(?:stopping|doubts|tables)|_results\.node_explanation|_io\.(?:process|tls\w*)"
     r"|_state\.\w+\.(?:claim_search|event_queue|config_map|lease)|_monitor\.\w+)$"
 )

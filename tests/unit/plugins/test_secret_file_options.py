@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import load_cookie
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.cookie import load_cookie
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.programs import galera, patroni
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Spec

@@ -20,8 +20,7 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, View
 from ..._model.plan import Action
 from ..base import FailureCause, FailureCauses, OutcomeCallback, report_action_outcomes
-from ..common.atomic import run_uninterrupted, run_with_protected_final_step
-from ..common.beam.forms import (
+from ..beam.forms import (
     EMPTY,
     erlang_atom,
     erlang_block,
@@ -35,8 +34,9 @@ from ..common.beam.forms import (
     erlang_variable,
     eval_call,
 )
-from ..common.beam.members import BeamMembers, watch_removal
-from ..common.beam.paths import explain_failed_link
+from ..beam.members import BeamMembers, watch_removal
+from ..beam.paths import explain_failed_link
+from ..common.atomic import run_uninterrupted, run_with_protected_final_step
 from ..common.polling import poll_until
 from .options import JOIN_TIMEOUT
 from .view import IS_LOADED, KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS

@@ -15,9 +15,9 @@ from ..._model.plan import PRUNE, Stage
 from ..._model.readiness import ReplicaGroup, ReplicationState
 from ..._rules.links.joins_alone import SingleNodeJoinRules
 from ..base import OutcomeCallback
-from ..common.beam.driver import BeamDriver
-from ..common.beam.members import BeamMembers
-from ..common.beam.opener import ConnectionOpener
+from ..beam.beam_driver import BeamDriver
+from ..beam.members import BeamMembers
+from ..beam.opener import ConnectionOpener
 from .changes import NodeJoiner, NodeRemover
 from .view import EjabberdQuery
 

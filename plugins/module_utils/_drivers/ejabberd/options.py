@@ -4,7 +4,7 @@
 """The options and capabilities of the driver ``ejabberd``."""
 
 from ..._model.options import DriverOptions
-from ..common.beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
+from ..beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
 
 JOIN_TIMEOUT = 120.0
 """Seconds for a joining node to copy the whole database. An empty database takes about one second."""

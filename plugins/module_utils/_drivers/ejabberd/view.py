@@ -12,7 +12,7 @@ from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.observation import View
-from ..common.beam.forms import (
+from ..beam.forms import (
     Form,
     erlang_atom,
     erlang_call,
@@ -26,7 +26,7 @@ from ..common.beam.forms import (
     list_comprehension,
     list_filter,
 )
-from ..common.beam.query import PeerListQuery, result_or_raise
+from ..beam.query import PeerListQuery, result_or_raise
 
 _NOT_RUNNING = "not_running"
 _TABLE = erlang_variable("Table")

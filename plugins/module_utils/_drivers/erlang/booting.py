@@ -17,7 +17,7 @@ from ..._erldist.encoder import EncodedTerm
 from ..._erldist.errors import BadRpc, ConnectionLost
 from ..._erldist.terms import Atom
 from ..._model.errors import UnreachableError
-from ..common.beam.forms import eval_script_call
+from ..beam.forms import eval_script_call
 from .silence import PEER_TIMEOUT
 
 QUIET_SECONDS = 3.0

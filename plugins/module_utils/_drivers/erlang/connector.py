@@ -18,8 +18,7 @@ from ..._model.nodes import Node
 from ..._model.outcomes import Failed, Pending
 from ..._model.plan import Action
 from ..base import FailureCause, FailureCauses, OutcomeCallback, report_action_outcomes
-from ..common.atomic import run_uninterrupted, run_with_protected_final_step
-from ..common.beam.forms import (
+from ..beam.forms import (
     erlang_atom,
     erlang_block,
     erlang_call,
@@ -28,8 +27,9 @@ from ..common.beam.forms import (
     erlang_variable,
     eval_call,
 )
-from ..common.beam.members import watch_removal
-from ..common.beam.paths import explain_failed_link
+from ..beam.members import watch_removal
+from ..beam.paths import explain_failed_link
+from ..common.atomic import run_uninterrupted, run_with_protected_final_step
 from ..common.polling import poll_until
 from .fence import LEAVE, FencedNodeOpener, is_global_disconnect_unsupported
 from .joins import find_first_member, find_links_of_joins, open_links, select_finished

@@ -20,10 +20,10 @@ from ..._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ..._rules.links.pairwise import ConnectEveryPairRules, ConnectFromMembersRules
 from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import OutcomeCallback
-from ..common.beam.driver import BeamDriver
+from ..beam.beam_driver import BeamDriver
 from .members import ErlangMembers
 from .mfa import parse_mfa
-lazy from ..common.beam.paths import find_broken_paths
+lazy from ..beam.paths import find_broken_paths
 lazy from .connector import ErlangConnector
 lazy from .logins import find_members_that_reject_logins
 lazy from .pruner import ErlangPruner

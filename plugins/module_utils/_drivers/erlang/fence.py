@@ -23,7 +23,7 @@ from ..._erldist.errors import CookieRejected
 from ..._erldist.terms import Atom
 from ..._model.nodes import Node
 from ..._model.options import Topology
-from ..common.beam.forms import (
+from ..beam.forms import (
     EMPTY,
     erlang_atom,
     erlang_block,
@@ -40,7 +40,7 @@ from ..common.beam.forms import (
     list_filter,
     try_catch,
 )
-from ..common.beam.opener import ConnectionOpener
+from ..beam.opener import ConnectionOpener
 
 _HMAC_PREFIX = b"selfheal.cluster fence of "
 _NOT_FENCED = "not_fenced"

@@ -17,7 +17,7 @@ from ..._model.findings import Code
 from ..._model.observation import View
 from ..._model.plan import Action
 from ..._model.reasons import Reason
-from ..common.beam.probe import QUICK_TIMEOUT, Attempt, Pair, evaluate_for_pairs, probe_directions
+from ..beam.probe import QUICK_TIMEOUT, Attempt, Pair, evaluate_for_pairs, probe_directions
 from .members import ErlangMembers
 
 _DIAL_TIMEOUT = 2.0

@@ -7,7 +7,7 @@ from collections.abc import Collection
 
 from ..._erldist.calls import NOTICE, RemoteCall
 from ..._erldist.terms import Atom, Pid
-from ..common.beam.forms import eval_script_call
+from ..beam.forms import eval_script_call
 
 # This is the request of net_adm:ping/1. That function would connect to a peer whose link has just closed.
 _PING_PEERS = """

@@ -13,7 +13,7 @@ from itertools import filterfalse
 
 from ..._model.findings import Code, Finding
 from ..._model.harm import BrokenPath
-from ..common.beam.probe import QUICK_TIMEOUT, Pair, probe_logins
+from ..beam.probe import QUICK_TIMEOUT, Pair, probe_logins
 from .members import ErlangMembers
 
 _HANDSHAKE_FAILURES = (Code.UNRESPONSIVE, Code.LOGIN_FAILED, Code.CONNECTION_LOST)

@@ -19,13 +19,13 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
 from ..._model.outcomes import Failed
-from ..common.beam.members import BeamMembers
-from ..common.beam.opener import ConnectionOpener
+from ..beam.members import BeamMembers
+from ..beam.opener import ConnectionOpener
 from .booting import BootingNode, is_booting
 from .mfa import CustomFunction
 from .peer_query import ClusterKernelSettings, PeersAndSettingsQuery
 from .silence import PEER_TIMEOUT, PeerPings
-lazy from ..common.beam.paths import explain_failed_link
+lazy from ..beam.paths import explain_failed_link
 lazy from .fence import FencedNodeOpener
 lazy from .link_status import HAS_HORDE, READ_UPTIME, build_call_to_report_lost_links
 lazy from .retries import NodeRetries

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from ..._model.errors import OptionError
 from ..._model.options import CALLS, FENCE, DriverOptions, Option
-from ..common.beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
+from ..beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
 
 
 def _check_basenames(option: str, basenames: Sequence[str]) -> None:

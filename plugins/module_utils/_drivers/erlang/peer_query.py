@@ -15,7 +15,7 @@ from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
-from ..common.beam.query import PeerListQuery, result_or_raise
+from ..beam.query import PeerListQuery, result_or_raise
 from .mfa import CustomFunction
 from .view import ConnectionsAndSettingsQuery, MemberState, peer_list_from_reported_connections
 lazy from .table_probe import build_call_to_read_member_table, parse_table_report

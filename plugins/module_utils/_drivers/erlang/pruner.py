@@ -22,8 +22,8 @@ from ..._model.graph import missing_links_within_connected_groups
 from ..._model.nodes import Node
 from ..._model.plan import Action
 from ..base import RECONNECTED, FailureCauses, OutcomeCallback, report_action_outcomes
+from ..beam.members import WATCH_SECONDS, watch_removal
 from ..common.atomic import run_uninterrupted
-from ..common.beam.members import WATCH_SECONDS, watch_removal
 from ..common.polling import poll_until
 from .fence import FencedNodeOpener, is_global_disconnect_unsupported
 from .members import ErlangMembers

@@ -15,7 +15,7 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.member_table import EmbeddedDatabaseReport
-from ..common.beam.forms import (
+from ..beam.forms import (
     EMPTY,
     erlang_atom,
     erlang_call,
@@ -30,7 +30,7 @@ from ..common.beam.forms import (
     list_filter,
     try_catch,
 )
-from ..common.beam.table_systems import COUCHDB, MNESIA, RABBITMQ
+from ..beam.table_systems import COUCHDB, MNESIA, RABBITMQ
 
 _UNDEFINED = erlang_atom("undefined")
 _MNESIA_SCHEMA = "mnesia"

@@ -13,7 +13,7 @@ from ..._model.errors import UnreachableError
 from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..._model.policy import REJOIN_WINDOW
-from ..common.beam.forms import (
+from ..beam.forms import (
     EMPTY,
     erlang_atom,
     erlang_block,

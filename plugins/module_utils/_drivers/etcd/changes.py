@@ -10,12 +10,12 @@ from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.member_table import MemberEntry
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
-from ..common.member_lists import Member
 from ..common.polling import poll_until
-from ..table_driver import MembershipChange, RetryableRefusal
+from ..tables.member_lists import Member
+from ..tables.table_driver import MembershipChange, RetryableRefusal
 from .connection import NotConnectedError
 from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, EtcdRefusedError, Gateway, NoQuorumError
-from .layout import MemberUrlGuesser
+from .member_urls import MemberUrlGuesser
 from .members import EtcdMembers
 from .replies import Status, id_to_decimal, parse_member_list
 

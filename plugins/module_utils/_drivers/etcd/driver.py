@@ -21,10 +21,10 @@ from ..._model.plan import Stage
 from ..._model.readiness import ReplicationState, ServerProcess, StopRisk
 from ..._model.reasons import Operation, Reason
 from ..base import ConnectionPhase, OutcomeCallback
-from ..common.member_lists import Member, PortsAndHostsForMatching
-from ..common.peer_links import PeerLinks
-from ..common.stop_risks import find_pod_address_risk, risk_of_running_copy
-from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
+from ..tables.member_lists import Member, PortsAndHostsForMatching
+from ..tables.peer_links import PeerLinks
+from ..tables.stop_risks import find_pod_address_risk, risk_of_running_copy
+from ..tables.table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
 from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
@@ -37,8 +37,8 @@ from .foreign_nodes import (
     find_cluster_that_added,
 )
 from .gateway import EtcdRefusedError
-from .layout import GrpcAndHttpPorts, MemberUrlGuesser
 from .links import assume_links, read_member_links
+from .member_urls import GrpcAndHttpPorts, MemberUrlGuesser
 from .members import EtcdMembers, MemberEndpoint
 from .operations import EtcdOperation
 from .peer_ports import PeerPorts

@@ -13,8 +13,8 @@ from typing import Any
 from ..._model.addresses import normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint
 from ..._model.nodes import Node, node_host
-from ..common.member_lists import Member, hosts_in_urls
-from .layout import node_host_name
+from ..tables.member_lists import Member, hosts_in_urls
+from .member_urls import node_host_name
 from .ports import is_loopback_host, node_client_port
 from .replies import Snapshot
 

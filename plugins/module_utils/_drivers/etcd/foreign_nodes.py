@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from ..._model.findings import Code, Finding
 from ..._model.member_table import UNSTARTED, MemberEntry
-from ..common.member_lists import Member
+from ..tables.member_lists import Member
 from .replies import MemberStatus
 
 _KEEP_WRITES = (

@@ -10,7 +10,7 @@ from typing import Any
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import HTTPS, Endpoint, try_parse_endpoint
 from ..._model.nodes import Node, node_host
-from ..common.peer_links import Addresses, DownLink, PeerLinks, PeerPort, PeerTls
+from ..tables.peer_links import Addresses, DownLink, PeerLinks, PeerPort, PeerTls
 from .ports import CLIENT_PORT, PEER_PORT, node_client_port
 from .replies import Snapshot
 

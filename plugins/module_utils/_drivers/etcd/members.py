@@ -15,11 +15,11 @@ from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.nodes import Node, node_host
 from ..._model.options import Topology
-from ..common.member_lists import Member, hosts_in_urls, ports_in_urls
 from ..common.tls_config import load_tls
+from ..tables.member_lists import Member, hosts_in_urls, ports_in_urls
 from .connection import ClosedWithoutReplyError, Connection, NoReplyError, PortRefusedError
 from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway, LoginRefusedError
-from .layout import GrpcAndHttpPorts, node_host_name
+from .member_urls import GrpcAndHttpPorts, node_host_name
 from .ports import CLIENT_PORT, is_loopback_host, node_client_port
 from .replies import Alarm, MemberStatus, Status, id_to_decimal, parse_alarms, parse_connected_peers, parse_member_list
 from .settings import QUOTA, MemberSettings, parse_command_line, parse_quota, parse_quota_metric

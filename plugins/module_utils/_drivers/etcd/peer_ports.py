@@ -21,8 +21,8 @@ from ..._model.endpoints import HTTPS, Endpoint, try_parse_endpoint
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code, Finding
 from ..._model.observation import Unreachable
-from ..common.member_lists import Member, hosts_and_ports_in_urls, ports_in_urls
 from ..common.tls_config import load_tls
+from ..tables.member_lists import Member, hosts_and_ports_in_urls, ports_in_urls
 from .connection import Connection
 from .foreign_nodes import START_AGAIN, describe_founded_cluster, describe_survivor
 from .ports import CLIENT_PORT, PEER_PORT

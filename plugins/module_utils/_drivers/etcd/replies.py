@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ..._model.member_table import MemberDetails
-from ..common.member_lists import ClusterSnapshot, Member, MemberReport
+from ..tables.member_lists import ClusterSnapshot, Member, MemberReport
 from .settings import MemberSettings, parse_quota
 
 _ACTIVE_PEER_METRIC = re.compile(r'\netcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} [1-9]')

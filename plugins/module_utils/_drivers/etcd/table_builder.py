@@ -12,12 +12,12 @@ from ..._model.findings import Code, Finding, Refusal, findings_with_code
 from ..._model.member_table import DEAD, SILENT, UNSTARTED, MemberEntry, MemberTable, first_blocker
 from ..._model.nodes import Node, node_host
 from ..._model.reasons import Reason
-from ..common.forks import find_fork
-from ..common.member_lists import Member, describe_responding_voters, hosts_in_urls
+from ..tables.forks import find_fork
+from ..tables.member_lists import Member, describe_responding_voters, hosts_in_urls
 from .divergence import block_after_data_loss
 from .etcdctl import format_etcdctl
 from .foreign_nodes import advise_on_lost_data, describe_foreign_node
-from .layout import GuessedPeerUrls, MemberUrlGuesser
+from .member_urls import GuessedPeerUrls, MemberUrlGuesser
 from .ports import is_beyond_reach_of, is_loopback_host, node_peer_addresses
 from .replies import Snapshot
 from .risks import FREE_SPACE, SettingsRisks

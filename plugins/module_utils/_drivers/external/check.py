@@ -13,7 +13,7 @@ from ..._model.names import abbreviate_names
 from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..._model.reasons import Reason
-from ..common.member_lists import Member
+from ..tables.member_lists import Member
 from .driver import ExternalDriver
 from .protocol import ADD, HAND_OVER, PROMOTE, REMOVE, Json
 from .table_builder import Report, describe_target_position, facts_of

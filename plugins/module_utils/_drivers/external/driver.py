@@ -21,9 +21,15 @@ from ..._model.readiness import ReplicationState, ServerProcess
 from ..._model.reasons import Reason
 from ..._rules.tables.voting import choose_request_target
 from ..base import ConnectionPhase
-from ..common.member_lists import PortsAndHostsForMatching
 from ..common.polling import poll_until
-from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver, explain_unusable_report
+from ..tables.member_lists import PortsAndHostsForMatching
+from ..tables.table_driver import (
+    ClusterReading,
+    MembershipChange,
+    RetryableRefusal,
+    TableDriver,
+    explain_unusable_report,
+)
 from .inference import find_non_voter_hosts, match_members_without_address
 from .program import PROGRAM_PHASE, Program, ProgramError
 from .protocol import ADD, DONE, FAILED, HAND_OVER, PROMOTE, READ, REMOVE, RETRY, SETTLE, UNKNOWN, Json

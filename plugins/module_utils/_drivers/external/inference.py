@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberDetails, MemberEntry, MemberTable
 from ..._model.nodes import Node
-from ..common.member_lists import ClusterSnapshot, Member, MemberReport
+from ..tables.member_lists import ClusterSnapshot, Member, MemberReport
 from .protocol import Json
 
 

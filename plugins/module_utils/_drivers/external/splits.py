@@ -6,7 +6,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 
 from ..._model.names import abbreviate_names
-from ..common.member_lists import MemberReport
+from ..tables.member_lists import MemberReport
 
 
 def find_rivals[R: MemberReport](shown: MemberReport, reports: Iterable[R]) -> list[R]:

@@ -23,8 +23,8 @@ from ..._model.member_table import (
 from ..._model.names import abbreviate_names
 from ..._model.readiness import ReplicaGroup
 from ..._model.reasons import Reason, Role
-from ..common.forks import Fork, find_fork
-from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
+from ..tables.forks import Fork, find_fork
+from ..tables.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
 from .inference import arbiter_ids, with_departed_members, with_reported_states, with_weights
 from .protocol import PROMOTE, REMOVE, Json
 from .splits import describe_split, find_rivals

@@ -10,7 +10,7 @@ from ..._erldist.errors import BadRpc
 from ..._model.errors import UnreachableError
 from ..._model.names import abbreviate_names
 from ..._model.readiness import StopRisk
-from ..common.beam.members import BeamMembers
+from ..beam.members import BeamMembers
 from .generated_scripts import NEXT_IMPORT
 from .script_parts import build_script_call, describe_script_failure
 

@@ -16,13 +16,13 @@ from ..._model.names import abbreviate_names
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Pending
 from ..._model.plan import PRUNE, Action
-from ..common.beam.members import BeamMembers
-from ..common.beam.paths import explain_failed_link
+from ..beam.members import BeamMembers
+from ..beam.paths import explain_failed_link
 from ..common.polling import poll_until
 from .change_results import FailedOrUnknown, data_loss_failure, is_already_forgotten, parse_change_failure
 from .cluster_queries import ClusterQueries
+from .clusters import NodesGroupedByCluster
 from .generated_scripts import ADD_REPLICAS, FORGET, FORGET_EMPTIED, HAND_ON, JOIN, REMOVE_REPLICAS
-from .layout import NodesGroupedByCluster
 from .messages import describe_blocked_hand_on, describe_definitions_left_out
 from .options import CHANGE_TIMEOUT
 from .releases import find_untested

@@ -11,7 +11,7 @@ from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, charlist
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
-from ..common.beam.members import BeamMembers
+from ..beam.members import BeamMembers
 from .generated_scripts import AT_RISK, CLUSTER_DEFINITIONS, MISSING_FUNCTIONS, PROBE_NODE, PROVE_QUORUM, REPLICA_STATUS
 from .replies import (
     Definition,

@@ -21,12 +21,12 @@ from ..._model.options import Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._model.readiness import ReplicationState, ServerProcess
 from ..base import NOT_QUERIED, max_undesired_members_to_query
-from ..common.beam.members import BeamMembers
-from ..common.beam.opener import ConnectionOpener
-from ..common.beam.paths import find_broken_paths
-from ..common.member_lists import Member, MemberReport
-from ..common.stop_risks import find_pod_address_risk
-from ..table_driver import BaseTableDriver, ClusterReading, MembershipChange
+from ..beam.members import BeamMembers
+from ..beam.opener import ConnectionOpener
+from ..beam.paths import find_broken_paths
+from ..tables.member_lists import Member, MemberReport
+from ..tables.stop_risks import find_pod_address_risk
+from ..tables.table_driver import BaseTableDriver, ClusterReading, MembershipChange
 from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, read_run_id, revive_node

@@ -16,7 +16,7 @@ from ..._model.names import abbreviate_names
 from ..._model.observation import Observation
 from ..._model.readiness import FORCE, ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
-from ..common.beam.members import BeamMembers
+from ..beam.members import BeamMembers
 from .boot_imports import read_import_risks
 from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
 from .messages import START_MIRRORS, sync_advice

@@ -21,7 +21,7 @@ from ..base import ConnectionPhase
 from ..common.polling import poll_until
 from . import messages
 from .cluster_queries import HOST_TIMEOUT, ClusterQueries
-from .layout import NodesGroupedByCluster, Views, forms_majority_with_peers, has_quorum, mutually_listed_peers
+from .clusters import NodesGroupedByCluster, Views, forms_majority_with_peers, has_quorum, mutually_listed_peers
 from .releases import FOR_JOINS, FOR_REMOVALS, ReleaseCheck
 from .replies import RUNNING, Definition, RabbitNodeStatus, ReplicaStatus
 from .settings import measure_room

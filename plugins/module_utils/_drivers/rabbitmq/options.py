@@ -4,7 +4,7 @@
 """The options and capabilities of the driver ``rabbitmq``."""
 
 from ..._model.options import DriverOptions, Option
-from ..common.beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
+from ..beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
 
 CHANGE_TIMEOUT = 300.0
 """Seconds to wait for a script that changes the cluster. A node without data joins in 3 to 9 seconds."""

@@ -15,7 +15,7 @@ from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
-from ..common.beam.table_systems import RABBITMQ
+from ..beam.table_systems import RABBITMQ
 
 _PLUGIN_DATA_LABELS = {"exchange": "messages of exchange", "plugin": "messages of plugin"}
 """The kinds that ``plugin_data.erl`` returns, and their names in messages."""

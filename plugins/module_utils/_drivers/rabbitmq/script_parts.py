@@ -11,7 +11,7 @@ from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
-from ..common.beam.forms import eval_script_call
+from ..beam.forms import eval_script_call
 
 LISTING_TIME = 30.0
 """Seconds added to the timeout of a script that visits every queue. A broker may have tens of thousands of queues."""

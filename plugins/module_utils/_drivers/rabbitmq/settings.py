@@ -13,7 +13,7 @@ from ..._model.member_table import quorum_size
 from ..._model.names import abbreviate_names
 from ..._model.readiness import FORCE, ReplicaGroup, StopRisk
 from ..._model.reasons import Reason
-from .layout import Views
+from .clusters import Views
 from .replies import RabbitNodeStatus
 
 _CLEANUP = "cluster_formation.node_cleanup.only_log_warning"

@@ -23,9 +23,9 @@ from ..._model.member_table import (
 )
 from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
-from ..common.beam.table_systems import RABBITMQ
+from ..beam.table_systems import RABBITMQ
 from . import messages, settings
-from .layout import NodesGroupedByCluster, has_quorum, is_cut_off_from_majority, may_hold_queue_data
+from .clusters import NodesGroupedByCluster, has_quorum, is_cut_off_from_majority, may_hold_queue_data
 from .releases import describe_untested
 from .replies import MNESIA, RabbitNodeStatus, ReplicaStatus
 from .rules import QueueFacts

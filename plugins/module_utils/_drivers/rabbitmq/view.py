@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection
 from ..._erldist.terms import Atom
-from ..common.beam.query import PeerListQuery
+from ..beam.query import PeerListQuery
 from .generated_scripts import LONE_NODE_CONTENTS, NODE_STATUS
 from .replies import RUNNING, RabbitNodeStatus, merge_standalone_node_data, parse_node_status
 from .script_parts import LISTING_TIME, build_script_call, unwrap_query_result

@@ -6,8 +6,8 @@
 from collections.abc import Iterator, Mapping
 
 from ..._model.endpoints import Endpoint
-from ..common.member_lists import ClusterSnapshot
-from ..common.peer_links import DownLink, PeerLinks, PeerPort, PeerTls
+from ..tables.member_lists import ClusterSnapshot
+from ..tables.peer_links import DownLink, PeerLinks, PeerPort, PeerTls
 from .newcomers import is_empty_primary
 from .replies import NodeReport
 from .table_builder import find_unlinked_member_pairs

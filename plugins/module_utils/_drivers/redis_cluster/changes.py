@@ -22,7 +22,6 @@ from ..common.polling import poll_until
 from .connection import BUS_OFFSET, GOSSIP, Command, CommandRefusedError, NodeConnection
 from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
-from .layout import eligible_slot_receivers, empty_primaries, get_layout
 from .misdirected import find_members_to_reconnect
 from .newcomers import describe_half_join
 from .nodes import RedisNodes
@@ -36,6 +35,7 @@ from .placement import (
 )
 from .replies import NodeReport
 from .rules import ShardedRules
+from .shard_servers import eligible_slot_receivers, empty_primaries, get_layout
 from .shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
 from .slot_mover import SlotMover, unfinished_step
 from .table_builder import find_unlinked_member_pairs

@@ -5,9 +5,9 @@
 
 from collections.abc import Iterator
 
-from .layout import Layout
 from .replies import StrayKeys
 from .server import Server
+from .shard_servers import Layout
 from .shards import describe_slots
 
 _FIND_HIDDEN_SLOTS = (

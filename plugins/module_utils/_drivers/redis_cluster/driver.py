@@ -19,16 +19,15 @@ from ..._model.plan import PRUNE, Action, Stage
 from ..._model.readiness import HandBack, ReplicationState, ServerProcess
 from ..._model.reasons import Reason
 from ..base import ConnectionPhase, OutcomeCallback
-from ..common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching
-from ..common.peer_links import PeerLinks
 from ..common.polling import poll_until
-from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
+from ..tables.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching
+from ..tables.peer_links import PeerLinks
+from ..tables.table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .bus_links import read_bus_links
 from .changes import ClusterChanger
 from .clones import find_clones
 from .connection import ANSWER, CONNECTION, GOSSIP, CommandRefusedError, NotConnectedError
 from .hand_back import plan_hand_back
-from .layout import get_layout
 from .lost_configuration import describe_lost_configurations
 from .maintenance import build_maintenance_readiness
 from .misdirected import find_cut_off_members, find_misdirection, find_waiting_replicas, why_reconnect_would_lose_keys
@@ -40,6 +39,7 @@ from .repairs import plan_repairs
 from .replication import LinkReader
 from .replies import NodeReport
 from .rules import ShardedRules
+from .shard_servers import get_layout
 from .slot_mover import SlotMover
 from .table_builder import TableBuilder, merge_member_lists
 from .wrong_ports import explain_wrong_port

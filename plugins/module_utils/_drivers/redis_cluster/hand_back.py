@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping
 
 from ..._model.readiness import HandBack
 from .health import count_spare_places, why_failover_is_unsafe
-from .layout import Layout
+from .shard_servers import Layout
 
 type Moves = Mapping[str, str]
 """The replica that takes over from each primary."""

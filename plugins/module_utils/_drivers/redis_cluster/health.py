@@ -11,11 +11,11 @@ from itertools import accumulate
 from ..._model.member_table import RUNS, MemberEntry, quorum_size
 from ..._model.names import abbreviate_names
 from .divided_slots import describe_divided_slots
-from .layout import Layout
 from .misdirected import find_misdirection, find_waiting_replicas, why_reconnect_would_lose_keys
 from .replica_swaps import advise_swaps, find_only_place, find_swaps, locate_members
 from .replies import BEHIND, COPYING, DOWN, UP, WRONG_PRIMARY
 from .server import Server, describe_missing_users, why_data_cannot_be_loaded
+from .shard_servers import Layout
 from .shards import describe_slots
 
 

@@ -11,14 +11,14 @@ from ..._model.member_table import MemberTable
 from ..._model.readiness import ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
 from ..._rules.doubts import Doubt
-from ..common.stop_risks import risk_of_running_copy
+from ..tables.stop_risks import risk_of_running_copy
 from .divided_slots import describe_stray_keys
 from .health import describe_link_fault, describe_open_slots
-from .layout import Layout, get_layout
 from .misdirected import find_misdirected_replicas, why_reconnect_would_lose_keys
 from .proofs import doubt_failover, doubt_min_replicas, doubt_stray_keys, why_failover_must_wait
 from .replies import BEHIND
 from .server import describe_missing_users
+from .shard_servers import Layout, get_layout
 from .shards import describe_slots
 
 

@@ -20,10 +20,10 @@ from .connection import GOSSIP, Command, CommandRefusedError, ConnectionSettings
 from .divided_slots import describe_stray_keys
 from .key_mover import KeyMover
 from .key_transfer import Key, KeyTransfer, MigrationEndpoint, count_commands
-from .layout import Layout
 from .move_audit import MoveAudit
 from .proofs import doubt_measured_growth
 from .replies import ClusterNodesLine, counted_memory, parse_cluster_nodes, parse_own_node_line
+from .shard_servers import Layout
 from .shards import as_slot_set, describe_slots, slot_count, slot_list
 from .slot_survey import SlotSurvey
 from .stray_keys import find_remaining_keys

@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 from ..._model.endpoints import Endpoint
 from ..._rules.doubts import Doubt, describe_doubts, merge_doubts
-from .layout import Layout
 from .proofs import doubt_about
 from .replies import UP, ClusterNodesLine, NodeReport, info_number
 from .server import Server, why_data_cannot_be_loaded
+from .shard_servers import Layout
 
 
 class Misdirection(NamedTuple):

@@ -10,10 +10,10 @@ from ..._model.findings import Refusal
 from ..._model.reasons import Reason
 from ..._rules.doubts import refuse_doubts
 from .divided_slots import describe_divided_slots
-from .layout import Layout
 from .placement import SlotMove
 from .proofs import doubt_memory, doubt_move
 from .server import describe_missing_users, why_data_cannot_be_loaded
+from .shard_servers import Layout
 from .shards import slot_count
 
 

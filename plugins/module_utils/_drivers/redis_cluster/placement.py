@@ -8,7 +8,7 @@ from collections.abc import Callable, Container, Iterable, Mapping, Sequence, Se
 from dataclasses import replace
 from typing import NamedTuple
 
-from .layout import Layout
+from .shard_servers import Layout
 from .shards import SLOT_COUNT, ShardMember, slot_count, take_highest_numbered_slots
 
 _IMBALANCE = 0.02

@@ -9,9 +9,9 @@ from ..._model.findings import Refusal
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberTable
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
-from .layout import get_layout
 from .misdirected import find_cut_off_members, find_misdirected_replicas, why_reconnect_would_lose_keys
 from .operations import RedisOperation
+from .shard_servers import get_layout
 from .shards import describe_slots
 
 

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from ..._model.findings import Refusal
 from ..._model.reasons import Reason
-from .layout import Layout
 from .server import Server, why_data_cannot_be_loaded, why_replica_cannot_take_over
+from .shard_servers import Layout
 
 type Replicas = Mapping[str, Sequence[str]]
 """The replicas of each primary."""

@@ -13,7 +13,7 @@ from ..._io.text import make_printable
 from ..._model.endpoints import Endpoint
 from ..._model.findings import Finding
 from ..._model.member_table import MemberDetails
-from ..common.member_lists import Member, MemberReport
+from ..tables.member_lists import Member, MemberReport
 from .cli import Cli
 from .shards import SLOT_COUNT, slot_count, slot_set
 

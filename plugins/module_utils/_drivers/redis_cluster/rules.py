@@ -24,7 +24,6 @@ from ..._rules.base import refuse_connect, refuse_connect_for, refuse_prune_for
 from ..._rules.doubts import refuse_doubts, why_removal_would_lose_data
 from ..._rules.tables.replaceable import ReplaceableMemberRules
 from .health import advise_promotion, describe_link_fault
-from .layout import Layout, eligible_slot_receivers, empty_primaries, get_layout, spare_nodes
 from .misdirected import find_misdirected_replicas, find_misdirection, may_have_only_copy
 from .move_checks import why_slots_may_not_move
 from .newcomers import describe_half_join
@@ -52,6 +51,7 @@ from .repairs import (
 )
 from .replica_swaps import Replicas, why_new_shard_must_wait
 from .server import describe_missing_users, why_data_cannot_be_loaded
+from .shard_servers import Layout, eligible_slot_receivers, empty_primaries, get_layout, spare_nodes
 from .shards import FEWEST_PRIMARIES, ShardMember, describe_slots
 
 _NO_LIST = Refusal("no member returned a member list", Reason.NO_QUORUM)

@@ -17,9 +17,9 @@ from ..._model.plan import Action
 from .connection import CommandRefusedError, ConnectionSettings
 from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
-from .layout import Layout
 from .migration import KeyMigration, MigrationCancelledError
 from .move_audit import MoveAudit
+from .shard_servers import Layout
 from .slot_survey import SlotSurvey
 
 _PART = 2.0

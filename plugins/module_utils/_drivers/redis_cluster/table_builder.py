@@ -18,7 +18,7 @@ from ..._model.findings import Code, Finding, Refusal, fault_if, findings_with_c
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, first_blocker, quorum_size
 from ..._model.nodes import TERMINATING, Node
 from ..._rules.doubts import merge_doubts
-from ..common.member_lists import ClusterSnapshot
+from ..tables.member_lists import ClusterSnapshot
 from .clones import choose_report_for_each_id
 from .health import (
     count_tolerated_failures,
@@ -27,7 +27,6 @@ from .health import (
     describe_running_change,
     describe_warnings,
 )
-from .layout import Layout
 from .lost_configuration import describe_lost_configurations
 from .misdirected import find_waiting_replicas, why_reconnect_would_lose_keys
 from .newcomers import why_node_may_not_join
@@ -35,6 +34,7 @@ from .proofs import doubt_failover
 from .replies import UP, WRONG_PRIMARY, ClusterNodesLine, NodeReport
 from .rules import ShardedRules
 from .server import Server, why_replica_cannot_take_over
+from .shard_servers import Layout
 from .shards import (
     ALL_SLOTS,
     Migration,

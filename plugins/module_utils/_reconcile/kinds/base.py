@@ -9,9 +9,9 @@ from ..._drivers.base import Driver
 from ..._model.observation import Observation
 from ..._model.plan import Stage
 from ..._state.topology_state import TopologyState
+from ..apply.outcomes import Outcomes
 from ..job import Draft, Job
 from ..observe import observe, settle
-from ..outcomes import Outcomes
 from ..planning import make_plan
 
 

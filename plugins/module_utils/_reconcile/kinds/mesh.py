@@ -13,11 +13,11 @@ from ..._model.observation import Observation
 from ..._model.outcomes import was_performed
 from ..._model.plan import KEEP, PRUNE, Stage
 from ..._planner.protection import is_protected
-from ..._state.rules.readings import Extras
-from ..._state.rules.readings import Stage as ReadingStage
+from ..._state.transitions.readings import Extras
+from ..._state.transitions.readings import Stage as ReadingStage
+from ..apply.outcomes import Outcomes, pruned_nodes
 from ..job import Draft, Job
 from ..observe import observe, settle, store_observation
-from ..outcomes import Outcomes, pruned_nodes
 from ..planning import make_plan
 from .base import ClusterKind
 from .former_members import FormerMembers, describe_handover, describe_unrelated_list

@@ -12,13 +12,13 @@ from ..._model.findings import Code, Finding
 from ..._model.observation import Observation
 from ..._model.outcomes import Pending
 from ..._model.plan import PRUNE, Stage
-from ..._state.rules.cluster import without_members
-from ..._state.rules.readings import Extras
-from ..._state.rules.readings import Stage as ReadingStage
+from ..._state.transitions.cluster import without_members
+from ..._state.transitions.readings import Extras
+from ..._state.transitions.readings import Stage as ReadingStage
+from ..apply.outcomes import Outcomes, has_unknown_outcome, pending_nodes, pruned_nodes
 from ..facts import read_gates
 from ..job import Draft, Job
 from ..observe import settle, store_observation
-from ..outcomes import Outcomes, has_unknown_outcome, pending_nodes, pruned_nodes
 from .base import ClusterKind
 
 

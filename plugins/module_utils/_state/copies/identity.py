@@ -7,7 +7,7 @@ import os
 import socket
 
 from ..._io.run_context import RunContext
-from ..rules.readings import ProjectCopy
+from ..transitions.readings import ProjectCopy
 
 ORIGIN_VARIABLE = "SELFHEAL_CLUSTER_INSTALLED_FROM"
 """The role ``schedule`` sets this to a digest of the checkout from which it installs the schedule."""

@@ -13,13 +13,18 @@ from functools import cached_property
 from ..._io.run_context import RunMode
 from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
+from ..._model.list_entries import list_entry, name_in_entry
 from ..._model.names import abbreviate_names
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.options import Source, Topology
-from ..._planner.node_lists import list_entry, name_in_entry
 from ..._strategies.registry import get_capabilities, get_declared_options
-from ..rules.lists import (
+from ..document.clock import format_utc
+from ..document.records import QUERY_PREFIX, Removal
+from ..document.schema import State
+from ..storage.digests import hash_topology_on_any_controller
+from ..storage.store import StateStore
+from ..transitions.lists import (
     find_in_other_lists,
     find_new_machines,
     find_other_schedules,
@@ -27,13 +32,8 @@ from ..rules.lists import (
     select_wanted_elsewhere,
     with_list,
 )
-from ..rules.nodes import find_unknown_to_schedule
-from ..rules.readings import OwnList, ProjectCopy
-from ..storage.clock import format_utc
-from ..storage.identity import hash_topology_on_any_controller
-from ..storage.records import QUERY_PREFIX, Removal
-from ..storage.schema import State
-from ..storage.store import StateStore
+from ..transitions.nodes import find_unknown_to_schedule
+from ..transitions.readings import OwnList, ProjectCopy
 lazy from ..._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
 
 _FILES_VARIABLE = "SELFHEAL_CLUSTER_FILES"

@@ -5,13 +5,13 @@
 
 from collections.abc import Sequence
 
+from ..._model.list_entries import name_in_entry
 from ..._model.names import abbreviate_names
-from ..._planner.node_lists import name_in_entry
-from ..rules.pods import find_rivals, longest_gap
-from ..rules.readings import ProjectCopy
-from ..storage.records import Report
-from ..storage.schema import State
+from ..document.records import Report
+from ..document.schema import State
 from ..storage.store import StateStore
+from ..transitions.pods import find_rivals, longest_gap
+from ..transitions.readings import ProjectCopy
 
 _HEAD_START = 0.2
 """Seconds in which the first pod normally links a new node. If that pod is lost, joins take this much longer."""

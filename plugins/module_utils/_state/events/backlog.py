@@ -13,9 +13,9 @@ from typing import Any
 
 from ..._model.findings import Code, Finding
 from ..._model.results import StoredEvent
-from ..storage.clock import iso_time
-from ..storage.records import Backlog
-from ..storage.schema import State
+from ..document.clock import iso_time
+from ..document.records import Backlog
+from ..document.schema import State
 from ..storage.store import StateStore
 lazy from ..._io.process import is_process_running
 lazy from .delivery_order import (

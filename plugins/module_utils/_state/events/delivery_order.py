@@ -12,8 +12,8 @@ from typing import Any
 
 from ..._model.roster import MEMBER_EVENTS, RUN_FAILED, RUN_RECOVERED
 from ..._model.trouble import BEGAN, ENDED, TROUBLE_EVENTS
-from ..storage.clock import iso_time
-from ..storage.records import HookAttempts
+from ..document.clock import iso_time
+from ..document.records import HookAttempts
 
 type Event = Mapping[str, Any]
 type Attempts = Mapping[str, HookAttempts]

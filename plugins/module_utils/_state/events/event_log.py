@@ -30,9 +30,9 @@ from ..._model.roster import (
     RosterChange,
 )
 from ..._model.trouble import HOOK, RUNS, STATE, TROUBLE_EVENTS, USUAL_LIMIT, Checkup, Symptom, Troubles
-from ..storage.clock import iso_time
-from ..storage.records import Backlog
-from ..storage.schema import State
+from ..document.clock import iso_time
+from ..document.records import Backlog
+from ..document.schema import State
 from ..storage.store import StateStore
 from .backlog import MAX_EVENTS, find_failed_event, new_event, with_events
 from .run_log import RunLog

@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection, Mapping
 from typing import Any, NamedTuple
 
 from ..._model.roster import DROPPED, Roster, member_address
-from ..storage.records import Backlog, HookAttempts
-from ..storage.schema import State
+from ..document.records import Backlog, HookAttempts
+from ..document.schema import State
 from ..storage.store import StateStore
 from .backlog import drop_events, has_holder_ended, name_event, new_event
 from .run_log import RunLog

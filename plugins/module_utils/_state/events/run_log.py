@@ -15,9 +15,9 @@ from typing import Any, cast
 from ..._model.reasons import Verdict
 from ..._model.results import PastChange, PastEvent, RunEvent
 from ..._model.roster import LEFT, PAUSED, PERSON, RESUMED, SCHEDULE
-from ..storage.clock import format_utc, iso_time
-from ..storage.records import LastVerdict
-from ..storage.schema import State
+from ..document.clock import format_utc, iso_time
+from ..document.records import LastVerdict
+from ..document.schema import State
 from ..storage.store import StateStore
 
 _RETENTION_DAYS = 30

@@ -11,11 +11,11 @@ from dataclasses import replace
 from ..._io.text import truncate
 from ..._model.errors import ClusterError, RunInterrupted
 from ..._model.findings import Code, Finding
-from ..rules.runs import with_scheduled_run
-from ..storage.clock import format_utc
-from ..storage.records import ScheduleFailure
-from ..storage.schema import State
+from ..document.clock import format_utc
+from ..document.records import ScheduleFailure
+from ..document.schema import State
 from ..storage.store import StateStore
+from ..transitions.runs import with_scheduled_run
 
 INTERVAL_VARIABLE = "SELFHEAL_CLUSTER_INTERVAL"
 """The role ``schedule`` sets this to the seconds between two runs. Without it, the interval is measured."""

@@ -24,7 +24,7 @@ from ..._model.trouble import (
     Troubles,
     is_node,
 )
-from ..storage.clock import format_utc
+from ..document.clock import format_utc
 from .backlog import new_event
 
 _REPEATED = 3

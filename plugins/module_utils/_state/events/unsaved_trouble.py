@@ -14,10 +14,10 @@ from typing import Any, NamedTuple
 
 from ..._model.roster import Roster
 from ..._model.trouble import BEGAN, Troubles
+from ..document.clock import format_utc, now
+from ..document.records import Backlog
+from ..document.schema import State
 from ..storage.backend import StateError
-from ..storage.clock import format_utc, now
-from ..storage.records import Backlog
-from ..storage.schema import State
 from ..storage.store import StateStore
 from .backlog import new_event, with_events
 from .event_queue import EventQueue

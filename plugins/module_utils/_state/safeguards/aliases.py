@@ -10,8 +10,8 @@ from ..._model.aliases import host_of
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._planner.protection import find_unplaced, matches_any, update_aliases
+from ..document.schema import decode_state
 from ..storage.backend import StateBackend, StateError
-from ..storage.schema import decode_state
 from ..storage.store import StateStore
 
 

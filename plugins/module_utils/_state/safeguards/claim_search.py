@@ -12,14 +12,14 @@ from typing import NamedTuple
 
 from ..._io.sharing import get_shared_instance
 from ..._model.options import Topology
+from ..document.clock import ClockReading, format_utc
+from ..document.schema import State, decode_state
 from ..events.schedule_health import has_missed_runs
+from ..identity.namesakes import SCHEDULE_LABEL
+from ..identity.sameness import ClusterDescription, Likeness, compare_clusters
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
-from ..storage.clock import ClockReading, format_utc
-from ..storage.identity import hash_topology_without_scope
-from ..storage.namesakes import SCHEDULE_LABEL
-from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
-from ..storage.schema import State, decode_state
-lazy from ..storage.definitions import is_withdrawn
+from ..storage.digests import hash_topology_without_scope
+lazy from ..identity.definitions import is_withdrawn
 
 _HOUR, _DAY = 3600.0, 86400.0
 _ADDRESS_COMPARISON_WINDOW = 600.0

@@ -9,10 +9,10 @@ Each forced leave restarts or doubles an application's processes, and the applic
 from collections.abc import Iterable, Set
 
 from ..._model.observation import Observation
-from ..rules.nodes import is_back, with_records
-from ..storage.records import Eviction
-from ..storage.schema import State
+from ..document.records import Eviction
+from ..document.schema import State
 from ..storage.store import StateStore
+from ..transitions.nodes import is_back, with_records
 
 
 class Evictions:

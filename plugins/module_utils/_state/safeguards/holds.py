@@ -10,8 +10,8 @@ from ..._io.run_context import RunMode
 from ..._model.harm import Baseline, Harm, Hold, HoldStatus, StepKey
 from ..._model.plan import CONNECT
 from ..._model.results import HoldResult
-from ..storage.clock import format_utc, iso_time
-from ..storage.schema import State
+from ..document.clock import format_utc, iso_time
+from ..document.schema import State
 from ..storage.store import StateStore
 
 _FIRST_DELAY, _LONGEST_DELAY = 60.0, 3600.0

@@ -7,9 +7,9 @@ from collections.abc import Callable, Mapping, Set
 
 from ..._model.member_table import UNSTARTED, MemberEntry, MemberTable
 from ..._model.plan import CONNECT
-from ..storage.clock import format_utc
-from ..storage.records import PendingChange
-from ..storage.schema import State
+from ..document.clock import format_utc
+from ..document.records import PendingChange
+from ..document.schema import State
 from ..storage.store import StateStore
 
 type IsRequestOver = Callable[[str], bool]

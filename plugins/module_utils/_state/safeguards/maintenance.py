@@ -11,12 +11,12 @@ from ..._io.awx_job import NAME_PREFIX
 from ..._model.member_table import RUNS, MemberTable
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Node, pod_of_node
+from ..document.clock import format_utc
+from ..document.clock import now as local_time
+from ..document.records import MaintenanceRecord
+from ..document.schema import State
 from ..storage.backend import StateError
-from ..storage.clock import format_utc
-from ..storage.clock import now as local_time
 from ..storage.jobs import controller_name
-from ..storage.records import MaintenanceRecord
-from ..storage.schema import State
 from ..storage.store import StateStore
 lazy from ..._io.process import is_process_running
 

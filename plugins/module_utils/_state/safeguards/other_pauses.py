@@ -13,13 +13,13 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from ..._io.sharing import get_shared_instance
-from ..storage import schedules
+from ..document.clock import ClockReading
+from ..document.records import Pause
+from ..document.schema import State, decode_state
+from ..identity import schedules
+from ..identity.sameness import ClusterDescription
+from ..places.location import list_directories_of_host
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError
-from ..storage.clock import ClockReading
-from ..storage.location import list_directories_of_host
-from ..storage.records import Pause
-from ..storage.sameness import ClusterDescription
-from ..storage.schema import State, decode_state
 
 _PAUSED = b'"pause":['
 """Only the states that contain this are parsed."""

@@ -9,12 +9,12 @@ from typing import Any
 
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
+from ..document.clock import ClockReading, format_utc
+from ..document.records import Pause, PausedCluster
+from ..document.schema import State
+from ..identity.namesakes import ListedCluster
+from ..identity.sameness import ClusterDescription, Likeness, compare_clusters
 from ..storage.backend import StateBackend, StateError
-from ..storage.clock import ClockReading, format_utc
-from ..storage.namesakes import ListedCluster
-from ..storage.records import Pause, PausedCluster
-from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
-from ..storage.schema import State
 from ..storage.store import StateStore
 from .other_pauses import StoredPause, describe_paused_cluster, list_pauses
 

@@ -8,15 +8,15 @@ import shlex
 from contextlib import suppress
 from pathlib import Path
 
-from ..storage import schedules
+from ..directories.private_files import replace_file
+from ..document.records import Pause, PausedCluster
+from ..document.schema import State, encode_state
+from ..identity import schedules
+from ..identity.definitions import defines_topology
+from ..identity.sameness import ClusterDescription, Likeness, compare_clusters
+from ..places.known_schedules import KnownSchedule, find_schedules_elsewhere, find_schedules_here
+from ..places.location import link_paused_state
 from ..storage.backend import StateBackend, StateError
-from ..storage.definitions import defines_topology
-from ..storage.known_schedules import KnownSchedule, find_schedules_elsewhere, find_schedules_here
-from ..storage.location import link_paused_state
-from ..storage.private_files import replace_file
-from ..storage.records import Pause, PausedCluster
-from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
-from ..storage.schema import State, encode_state
 from ..storage.store import StateStore
 from .other_pauses import StoredPause, describe_paused_cluster
 from .pause import PauseSwitch, describe_pause

@@ -8,8 +8,8 @@ from collections.abc import Collection, Mapping
 from ..._model.nodes import Discovery, Node
 from ..._model.observation import Observation
 from ..copies.project_copies import ProjectCopies
-from ..rules.list_owners import ForeignNodes, find_foreign_nodes
 from ..storage.store import StateStore
+from ..transitions.list_owners import ForeignNodes, find_foreign_nodes
 
 _LONGEST_LAG = 300.0
 """Seconds for which a source may list only stopped members, in addition to its TTL."""

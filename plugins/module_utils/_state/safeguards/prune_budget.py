@@ -6,8 +6,8 @@
 from collections.abc import Set
 
 from ..._model.policy import PRUNE_WINDOW
-from ..storage.clock import format_utc
-from ..storage.schema import State
+from ..document.clock import format_utc
+from ..document.schema import State
 from ..storage.store import StateStore
 
 

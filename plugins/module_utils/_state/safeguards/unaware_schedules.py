@@ -12,18 +12,18 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from ..storage import schedules
-from ..storage.clock import format_utc, iso_time
-from ..storage.clock import now as read_clock
-from ..storage.known_schedules import (
+from ..document.clock import format_utc, iso_time
+from ..document.clock import now as read_clock
+from ..identity import schedules
+from ..identity.namesakes import ListedCluster, read_state_if_possible
+from ..identity.sameness import ClusterDescription, Likeness, compare_clusters
+from ..places.known_schedules import (
     KnownSchedule,
     find_folders_of_schedule,
     find_recorded_folder,
     find_schedules_elsewhere,
     find_schedules_here,
 )
-from ..storage.namesakes import ListedCluster, read_state_if_possible
-from ..storage.sameness import ClusterDescription, Likeness, compare_clusters
 from ..storage.store import StateStore
 from .other_pauses import describe_paused_cluster, list_pauses
 

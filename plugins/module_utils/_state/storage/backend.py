@@ -13,8 +13,8 @@ from typing import NamedTuple
 
 from ..._model.errors import ClusterError
 from ..._model.findings import Code, Finding
-from .clock import ClockReading
-from .schema import State
+from ..document.clock import ClockReading
+from ..document.schema import State
 
 type Change = Callable[[State], None]
 LISTING_SECONDS_PER_STATE = 0.1

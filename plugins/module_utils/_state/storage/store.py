@@ -7,10 +7,10 @@ from collections.abc import Callable
 
 from ..._io.run_context import BY_HAND, RunContext, RunMode
 from ..._model.findings import Finding
+from ..document.clock import ClockReading
+from ..document.records import Definition
+from ..document.schema import State
 from .backend import Change, ForeignStateError, LostStateError, StateBackend, StateError
-from .clock import ClockReading
-from .records import Definition
-from .schema import State
 
 _KEPT_LABELS = 32
 _UNWRITABLE_CONSEQUENCE = (

@@ -13,7 +13,7 @@ from base64 import b64decode, b64encode
 from collections.abc import Mapping
 from typing import Any
 
-from ....module_utils._state.storage.schedules import ScheduleRecord
+from ....module_utils._state.identity.schedules import ScheduleRecord
 from ..installed import MAX_RECORD_SIZE
 from ..replacement import refuse_replacement
 from ..scheduled_cluster import describe_schedule

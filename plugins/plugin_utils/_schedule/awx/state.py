@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._model.names import abbreviate_names
-from ....module_utils._state.storage.location import turns_state_off
+from ....module_utils._state.places.location import turns_state_off
 from ..._inventory.source_options import PluginError
 from .options import AwxOptions
 

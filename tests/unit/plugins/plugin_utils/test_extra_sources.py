@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.source_reader import SourceReader
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.identity import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.digests import (
     hash_topology,
     hash_topology_on_any_controller,
 )

@@ -8,7 +8,7 @@ from base64 import b64encode
 from contextlib import nullcontext
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule import installed

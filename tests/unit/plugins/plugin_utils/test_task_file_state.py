@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
 
 from .test_task_file_steps import Cluster, events
 

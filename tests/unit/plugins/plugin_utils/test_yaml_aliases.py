@@ -5,12 +5,12 @@
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.definitions import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity.definitions import (
     read_definition,
     read_topologies,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.topologies import read_inventory_sources
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.layout import find_slips
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.misplaced_options import find_slips
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import (
     is_cluster_file,
     parse_cluster_file,

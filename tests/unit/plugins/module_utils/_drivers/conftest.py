@@ -4,7 +4,7 @@
 """Keeps the drivers from testing the peer ports of made-up members."""
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import peer_links
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables import peer_links
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.port_probe import PortProbe
 
 

@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.a
     run_with_protected_final_step,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import BaseTableDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.table_driver import BaseTableDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 

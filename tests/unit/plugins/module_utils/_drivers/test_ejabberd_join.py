@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, cast
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import NodeJoiner, NodeRemover
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import ConnectionLost

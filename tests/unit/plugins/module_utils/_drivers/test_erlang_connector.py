@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.probe import Attempt
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.probe import Attempt
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import connector, joins
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code

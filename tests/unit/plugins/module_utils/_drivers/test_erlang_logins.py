@@ -6,7 +6,7 @@
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.probe import Attempt
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.probe import Attempt
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import logins
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
 

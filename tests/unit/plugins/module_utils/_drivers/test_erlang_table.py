@@ -5,7 +5,7 @@
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.table_systems import (
     COUCHDB,
     MNESIA,
     RABBITMQ,

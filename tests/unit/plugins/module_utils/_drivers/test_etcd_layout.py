@@ -7,12 +7,12 @@ from collections.abc import Mapping, Set
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import Member
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.member_urls import (
     GuessedPeerUrls,
     MemberUrlGuesser,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.options import OPTIONS
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.member_lists import Member
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 

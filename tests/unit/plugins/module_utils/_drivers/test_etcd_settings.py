@@ -7,10 +7,6 @@ import json
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
-    ClusterSnapshot,
-    Member,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import MemberStatus, parse_status
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.risks import SettingsRisks
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.settings import (
@@ -20,6 +16,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.set
     format_start_options,
     parse_command_line,
     parse_quota,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.member_lists import (
+    ClusterSnapshot,
+    Member,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 

@@ -8,17 +8,12 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
-    ClusterSnapshot,
-    Member,
-    choose_trusted_report,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.etcdctl import format_etcdctl
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.foreign_nodes import (
     advise_on_isolated_member,
     describe_foreign_node,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberUrlGuesser
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.member_urls import MemberUrlGuesser
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.options import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import (
     MemberStatus,
@@ -27,6 +22,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.rep
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.rules import choose_next_leader
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import annotate_table
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.member_lists import (
+    ClusterSnapshot,
+    Member,
+    choose_trusted_report,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     RUNS,

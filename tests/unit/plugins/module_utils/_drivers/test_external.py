@@ -4,11 +4,11 @@
 """The driver ``external`` against a simulated program, for replies and faults that real servers rarely give."""
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import Member
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external import program, protocol
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.check import check_program
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.driver import ExternalDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.inference import find_non_voter_hosts
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.member_lists import Member
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.process import CommandTimeoutError, FinishedCommand
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node

@@ -7,8 +7,8 @@ import asyncio
 from datetime import UTC, datetime
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import peer_links
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.peer_links import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables import peer_links
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.peer_links import (
     DownLink,
     PeerLinks,
     PeerLinkTester,

@@ -13,9 +13,9 @@ from unittest.mock import AsyncMock, Mock, patch
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import connection_phases
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.members import BeamMembers
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.opener import connection_phases
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.table_systems import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import change_results
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import changes as changes_module
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import observe as observe_module
@@ -24,7 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import MembershipChanger
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import ClusterQueries
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.clusters import (
     NodesGroupedByCluster,
     Views,
 )

@@ -16,11 +16,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     generated_scripts,
     maintenance,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.driver import RabbitDriver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.clusters import (
     NodesGroupedByCluster,
     Views,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.driver import RabbitDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.releases import ReleaseCheck
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     KHEPRI,

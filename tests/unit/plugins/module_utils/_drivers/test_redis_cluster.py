@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
     replies,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.driver import RedisClusterDriver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import Layout
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shard_servers import Layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shards import (
     ALL_SLOTS,
     ShardMember,

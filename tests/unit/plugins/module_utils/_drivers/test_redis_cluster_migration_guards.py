@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
     MigrationEndpoint,
     split_into_calls,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import Layout
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shard_servers import Layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shards import (
     ShardMember,
     slot_set,

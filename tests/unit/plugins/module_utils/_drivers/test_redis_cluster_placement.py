@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import health, replication
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.hand_back import plan_hand_back
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.health import describe_warnings
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import get_layout
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shard_servers import get_layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 
 from .test_redis_cluster import THIRDS, Fake, healthy, name, observed

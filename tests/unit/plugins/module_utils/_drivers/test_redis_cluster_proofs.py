@@ -13,11 +13,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
     repairs,
     replication,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import get_layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.maintenance import (
     build_maintenance_readiness,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.server import Server
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shard_servers import get_layout
 
 from .test_redis_cluster import (
     AHEAD,

@@ -14,9 +14,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
     repairs,
     replication,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import get_layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.placement import SlotMove
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.replies import StrayKeys
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shard_servers import get_layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shards import slot_set
 
 from .._rules.builders import reason

@@ -4,7 +4,7 @@
 """Which members would drop out of their cluster with their pod."""
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.stop_risks import find_pod_address_risk
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.stop_risks import find_pod_address_risk
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 POD = {"pod_name": "mq-0"}

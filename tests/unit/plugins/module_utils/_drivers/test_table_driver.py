@@ -7,12 +7,12 @@ import asyncio
 from collections.abc import Sequence
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.member_lists import (
     Member,
     MemberReport,
     choose_trusted_report,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.table_driver import (
     MembershipChange,
     RetryableRefusal,
     TableDriver,

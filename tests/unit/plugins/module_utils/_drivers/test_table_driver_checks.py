@@ -7,7 +7,7 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import Member
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tables.member_lists import Member
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, RUNS

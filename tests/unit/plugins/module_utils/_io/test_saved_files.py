@@ -5,7 +5,7 @@
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import load_cookie
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.cookie import load_cookie
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask, secret_variants
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import read_hosts_file

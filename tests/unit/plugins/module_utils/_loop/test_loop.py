@@ -26,10 +26,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.connect_history import ConnectHistory
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.apply.connect_history import ConnectHistory
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history as _history
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation import virtual_time

@@ -11,9 +11,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import StopRisk
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.maintenance import process_identity
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.cluster import Cluster

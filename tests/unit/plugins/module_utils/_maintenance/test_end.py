@@ -17,8 +17,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import ServerProcess
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.replaceable import ReplaceableMemberRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.nodes import find_successors
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.maintenance import process_identity
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.nodes import find_successors
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 

@@ -12,8 +12,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import HandBack
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
 
 from .scenes import Servers, TimedScene, findings
 from .test_maintenance import A, B, C

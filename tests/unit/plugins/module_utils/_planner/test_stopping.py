@@ -10,7 +10,7 @@ from itertools import product
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import MNESIA
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.table_systems import MNESIA
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,

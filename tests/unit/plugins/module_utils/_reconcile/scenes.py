@@ -26,9 +26,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
 
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver

@@ -7,8 +7,8 @@ import asyncio
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.poll import ClusterReader
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MemberProcess
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.known_nodes import KnownNode, KnownNodes
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MemberProcess
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.runs import Runs

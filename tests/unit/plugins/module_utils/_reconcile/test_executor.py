@@ -22,9 +22,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Pending, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.executor import PlanExecutor
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.apply.executor import PlanExecutor
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.apply.outcomes import (
+    failed_nodes,
+    pruned_nodes,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_gates
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.outcomes import failed_nodes, pruned_nodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_results import (
     membership_result,
@@ -33,8 +36,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.record i
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import ConnectEveryPairRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation import virtual_time

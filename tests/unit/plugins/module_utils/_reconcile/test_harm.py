@@ -27,7 +27,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation, Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.harm import find_harm, take_baseline
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.runs import Runs, RunsWithoutGuests, pruned, refusals

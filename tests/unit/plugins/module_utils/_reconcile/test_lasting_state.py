@@ -7,9 +7,9 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from .scenes import THREE, A, B, C, Mesh, Scene, Table

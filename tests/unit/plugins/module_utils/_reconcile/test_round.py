@@ -21,9 +21,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Pending, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord, Replica
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord, Replica
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
 
 from tests.harness.simulation.runs import pruned, refusals
 

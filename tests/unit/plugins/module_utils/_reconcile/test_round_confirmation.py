@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 
 from tests.harness.simulation.runs import pruned, refusals
 

@@ -8,9 +8,9 @@ from unittest.mock import AsyncMock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
 
 from .scenes import A, B, C, D, Database, Mesh, Scene, X, findings, listing
 

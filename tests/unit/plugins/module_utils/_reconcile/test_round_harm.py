@@ -12,9 +12,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.runs import refusals

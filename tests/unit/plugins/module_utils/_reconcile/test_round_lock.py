@@ -16,10 +16,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Harm, StepKey
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Pending
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import Lock, StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
 
 from tests.harness.simulation.runs import pruned
 

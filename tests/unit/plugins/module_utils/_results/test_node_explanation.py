@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_QUERIED, ConnectionPhase, Driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import connection_phases
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.opener import connection_phases
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.driver import ExecDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberEntry, MemberTable

@@ -13,8 +13,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
     Discovery,
     Node,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import format_utc
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import format_utc
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 

@@ -6,7 +6,7 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.table_systems import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import EmbeddedDatabaseReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     FAILED,

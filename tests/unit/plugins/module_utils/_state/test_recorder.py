@@ -4,14 +4,14 @@
 """What a round reads is stored in as few writes as possible, and a lost race is computed again."""
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DataRevision
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import Stage
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs
 
 from .._planner.plans import EXCLUSIVE, discovered, listing, mesh, name, names, table
-from .rules.readings import TABLE_RULES
+from .transitions.readings import TABLE_RULES
 
 
 def count_writes(monkeypatch):

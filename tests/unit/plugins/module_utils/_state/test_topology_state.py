@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import format_utc
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import format_utc
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, RunsWithoutGuests, pruned, refusals

@@ -5,7 +5,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.directory import topology_directory
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.directory import topology_directory
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import basename_patterns
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 

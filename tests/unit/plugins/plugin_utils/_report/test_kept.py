@@ -9,7 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import kept, metrics, page
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.kept import Definitions

@@ -6,7 +6,7 @@
 import math
 from itertools import combinations
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.graph_positions import (
     MAX_WIDTH,
     NODE_RADIUS,
     lay_out_graph,

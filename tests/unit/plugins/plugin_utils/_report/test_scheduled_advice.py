@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import SCHEDULE_VARIABLE
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.vault import describe_missing_password
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import healing_lines, removal_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table

@@ -8,9 +8,9 @@ from pathlib import Path
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import BY_HAND, RunContext
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.identity import identify_copy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
 
 from tests.harness.git import Checkout, Origin
 from tests.harness.simulation.cluster import Cluster

@@ -10,9 +10,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_absence_evidence
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.rules.readings import ProjectCopy
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs

@@ -21,7 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.copies.ide
     ProjectCopy,
     identify_copy,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver

@@ -7,11 +7,11 @@ import json
 import subprocess
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events import backlog
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.backlog import name_holder
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.event_log import News
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.hooked_runs import HookedRuns

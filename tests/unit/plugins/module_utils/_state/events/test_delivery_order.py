@@ -4,8 +4,8 @@
 """Tests which events the hook ``on_event`` gets while it fails for others."""
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import iso_time
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events import backlog
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import iso_time
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.hooked_runs import HookedRuns

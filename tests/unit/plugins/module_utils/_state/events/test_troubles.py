@@ -21,11 +21,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.trouble im
     Symptom,
     Troubles,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord, Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.event_log import News
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.events.troubles import advance_troubles
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.maintenance import process_identity
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord, Pause
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.history import history_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 

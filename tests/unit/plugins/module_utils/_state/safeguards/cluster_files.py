@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.pause_change import PauseChange
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import (
     Pause,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.pause_change import PauseChange
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster

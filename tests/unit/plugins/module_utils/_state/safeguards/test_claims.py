@@ -13,8 +13,8 @@ from dataclasses import replace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories import files
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import claim_search, other_pauses
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import files
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster

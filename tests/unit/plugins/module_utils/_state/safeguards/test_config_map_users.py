@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context i
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.config_maps import ConfigMapClient
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 

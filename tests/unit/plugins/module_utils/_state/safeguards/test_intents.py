@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.runs import Runs, refusals

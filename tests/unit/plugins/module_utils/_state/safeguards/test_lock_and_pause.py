@@ -17,11 +17,11 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.pause import PauseSwitch
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.store import StateStore
 
 from tests.harness.simulation import virtual_time
@@ -32,7 +32,7 @@ from ..._planner.plans import name, names
 
 _LOCK_HOLDER_SCRIPT = """
 import asyncio, sys
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lock import FileLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
 lock = FileLock(sys.argv[1], "2027-01-15 08:00 UTC")
 assert asyncio.run(lock.acquire(0)) is None
 print("ours", flush=True)

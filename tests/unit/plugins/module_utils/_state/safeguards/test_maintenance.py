@@ -5,8 +5,8 @@
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.maintenance import key_by_current_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import MaintenanceRecord
 
 LISTED = ("v1@a", "worker@a", "v1@b")
 

@@ -9,13 +9,13 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import namesakes
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import now
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.namesakes import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import AbsenceCount, Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import namesakes
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity.namesakes import (
     ListedCluster,
     label_file,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import AbsenceCount, Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 

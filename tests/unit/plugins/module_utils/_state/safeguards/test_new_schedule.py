@@ -7,11 +7,11 @@ import json
 import os
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.places.known_schedules import TRIAL_KEY
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.unaware_schedules import (
     find_unaware_schedules,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_schedules import TRIAL_KEY
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies
 
 from .cluster_files import NODES, OTHERS, File, command

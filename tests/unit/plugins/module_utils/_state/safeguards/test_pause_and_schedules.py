@@ -14,21 +14,21 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.unaware_schedules import (
-    find_unaware_schedules,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import iso_time, now
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_schedules import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import iso_time, now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State, encode_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity.sameness import Likeness
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.places.known_schedules import (
     TRIAL_KEY,
     describe_for_record,
     describe_topology,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.sameness import Likeness
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State, encode_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.unaware_schedules import (
+    find_unaware_schedules,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies

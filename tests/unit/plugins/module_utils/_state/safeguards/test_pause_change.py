@@ -12,13 +12,13 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State, encode_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import other_pauses, pause_change
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import now
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State, encode_state
 
 from ..._planner.plans import names
 from .cluster_files import NODES, OTHERS, File, install

@@ -17,14 +17,14 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import other_pauses
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import schedules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.namesakes import label_file
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import (
     KnownCluster,
     Pause,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity.namesakes import label_file
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import other_pauses
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 

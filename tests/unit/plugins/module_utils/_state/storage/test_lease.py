@@ -9,10 +9,14 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.request_guard import RequestBlockedError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps import lease
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps.lease import (
+    DURATION,
+    VALID_FOR,
+    Lease,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.lease import DURATION, VALID_FOR, Lease
 
 from tests.harness.simulation import virtual_time
 

@@ -14,13 +14,14 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context i
     read_run_context,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import jobs, schedules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.address import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps.address import (
     KubernetesAddress,
     object_name,
     parse_address,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import jobs
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster

@@ -8,8 +8,8 @@ import subprocess
 import time
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import restores
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document import restores
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, pruned

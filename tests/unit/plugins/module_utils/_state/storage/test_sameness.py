@@ -4,18 +4,18 @@
 """The comparison of two clusters."""
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import (
     AbsenceCount,
     KnownCluster,
     PausedCluster,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.sameness import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity.sameness import (
     ClusterDescription,
     Likeness,
     compare_clusters,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schedules import ScheduleRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import State
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity.schedules import ScheduleRecord
 
 OTHER, OVERLAPPING, UNKNOWN, SAME = Likeness
 HERE, THERE = {"a": "10.0.0.1", "b": "10.0.0.2"}, {"a": "10.1.0.1", "b": "10.1.0.2"}

@@ -22,9 +22,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence 
     OmissionOfRunningMember,
     PollHistory,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.clock import ClockReading
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.known_nodes import KnownNode, KnownNodes
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import ClockReading
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.known_nodes import KnownNode, KnownNodes
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import (
     AbsenceCount,
     Backlog,
     Definition,
@@ -45,7 +45,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.re
     ScheduleFailure,
     StateUser,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.schema import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import (
     DamagedStateError,
     State,
     decode_state,

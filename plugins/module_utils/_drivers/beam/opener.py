@@ -1,0 +1,225 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Opens connections to Erlang nodes, and defines the advice to show for each connection step that can fail."""
+
+import asyncio
+import contextlib
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from fnmatch import fnmatchcase
+from typing import Any
+
+from ..._erldist.calls import RemoteCall
+from ..._erldist.connection import NodeConnection
+from ..._erldist.errors import (
+    COOKIE,
+    EPMD,
+    HANDSHAKE,
+    PORT,
+    CookieRejected,
+    EpmdUnreachable,
+    NodeUnreachable,
+    NotRegistered,
+    WrongNode,
+)
+from ..._io.secrets import may_be_altered_by_yaml, secret_variants
+from ..._model.errors import PortForwardError, UnreachableError
+from ..._model.findings import Code
+from ..._model.nodes import Node
+from ..._model.options import Topology
+from ..base import ConnectionPhase
+from ..common.tls_config import load_tls
+from .cookie import load_cookie
+from .node_transports import Transport
+from .options import PORT_FORWARD
+lazy from .forwarded_transport import PortForwardTransport  # most runs need no Kubernetes client
+
+_QUOTE_COOKIE_HINT = (
+    "the node rejected driver_config.cookie, which looks like a number or a boolean: quote it, since "
+    "YAML can change such a value, for example by dropping zeros"
+)
+_LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
+_RENAME_LOCAL_NODE = (
+    "Other machines cannot reach a node with that name. Restart it with the listed name (-name or -sname, "
+    "RELEASE_NODE, RABBITMQ_NODENAME). RabbitMQ and Mnesia do not find their data under a new node name, so export "
+    "any data first"
+)
+_REGISTERED_BUT_CLOSED = (
+    "epmd lists the node, so it runs but listens on another address, or a firewall rejects the port"
+)
+_UNREGISTERS_WITHIN = 0.2
+"""Seconds after which epmd has dropped a node that has exited."""
+_CHECK_LISTENER = (
+    "check the node's inet_dist_use_interface and the firewall. For an IPv6 address, start the node with "
+    "-proto_dist inet6_tcp (RabbitMQ: in RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS and RABBITMQ_CTL_ERL_ARGS)"
+)
+_SHARED_SOURCE = "If it is another application, add its basename to driver_config.other_applications"
+_CHECK_NODE = "check that the node is running"
+_RENAME_ODD_NODE = (
+    "If it is the right node, restart it with the listed name (RELEASE_NODE or -name). Export any Mnesia or RabbitMQ "
+    "data first"
+)
+_NETWORK_GUIDE = "erlang.rst#what-has-to-be-reachable"
+_FORWARD_PHASE = ConnectionPhase(
+    PortForwardError.phase,
+    "check why the API server cannot forward a port to the pod",
+    "erlang.rst#port-forwarding-in-kubernetes",
+)
+_EPMD_PHASE = ConnectionPhase(EPMD, "start the node, and check that this host can reach its epmd", _NETWORK_GUIDE)
+_NODE_PHASES = (
+    ConnectionPhase(PORT, "start the node, and check that this host can reach its distribution port", _NETWORK_GUIDE),
+    ConnectionPhase(
+        HANDSHAKE,
+        "check that the node name is correct, and that both sides use TLS or neither does",
+        "erlang.rst#names",
+    ),
+    ConnectionPhase(
+        COOKIE, "set the topology's cookie to the Erlang cookie that the node uses", "erlang.rst#the-cookie"
+    ),
+    ConnectionPhase("view", "check the node's log", "troubleshooting.rst#an-erlang-node-is-unreachable"),
+)
+
+
+class ConnectionOpener:
+    """Opens connections to the Erlang nodes of one topology, all with the same cookie, TLS settings and transport.
+
+    :raises OptionError: a file with a cookie, a certificate or a key cannot be used.
+    :raises MissingLibraryError: a Python library that the transport needs is not installed.
+    """
+
+    def __init__(self, topology: Topology) -> None:
+        self._config = topology.driver_config
+        self._source = topology.source
+        self._cookies = secret_variants(load_cookie(self._config))
+        self._tls = load_tls(self._config)
+        self.uses_tls = self._tls is not None
+        self.transport = Transport()
+        if self._config["transport"] == PORT_FORWARD:
+            self.transport = PortForwardTransport(topology.source)
+
+    async def look_up_ports(self, nodes: Sequence[Node]) -> None:
+        """Look up the nodes' ports before connecting, with one query for each epmd that several nodes share."""
+        if not self._config["port"]:
+            await self.transport.look_up_ports(
+                [node for node in nodes if not node.known_port], self._config["epmd_port"]
+            )
+
+    async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
+        """Connect to a node. If the cookie has surrounding whitespace, try it stripped first, then as given.
+
+        :param calls: the first remote calls, which are sent with the handshake.
+        :raises UnreachableError: the node cannot be reached.
+        """
+        *others, last = self._cookies
+        for cookie in others:
+            with contextlib.suppress(CookieRejected):
+                return await self._open_with_cookie(cookie, node, calls)
+        try:
+            return await self._open_with_cookie(last, node, calls)
+        except CookieRejected:
+            if self._config["cookie"] and may_be_altered_by_yaml(last):
+                raise CookieRejected(_QUOTE_COOKIE_HINT) from None
+            raise
+
+    async def _open_with_cookie(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
+        """Connect to a node with the given cookie.
+
+        A configured port is used if there is one. Otherwise epmd is queried, and the port from discovery is the
+        fallback.
+        """
+        try:
+            return await self._open_at_port(self._config["port"] or node.known_port, cookie, node, calls)
+        except EpmdUnreachable as no_epmd:
+            if no_epmd.is_down and not no_epmd.finding.remedy:
+                remedy = f"{_CHECK_NODE}, and that driver_config.epmd_port is right"
+                no_epmd.finding = replace(no_epmd.finding, remedy=remedy)
+                no_epmd.remedy_on_node = _CHECK_NODE
+            # After a timeout of epmd, a second attempt would cost a second timeout.
+            if not node.port or not no_epmd.is_down:
+                raise
+            try:
+                return await self._open_at_port(node.port, cookie, node, calls)
+            except CookieRejected:
+                raise
+            except UnreachableError:
+                # The port may serve another protocol, so its failure proves nothing about the node.
+                raise no_epmd from None
+
+    async def _open_at_port(
+        self, port: int | None, cookie: str, node: Node, calls: Sequence[RemoteCall], is_repeated: bool = False
+    ) -> NodeConnection:
+        try:
+            return await self.transport.open(
+                node,
+                cookie=cookie,
+                port=port,
+                epmd_port=self._config["epmd_port"],
+                own_name=self._config["node_name"],
+                first=calls,
+                tls=self._tls,
+                timeout=self._config["timeout"],
+            )
+        except (WrongNode, NotRegistered) as error:
+            # Only the listed nodes have an address.
+            if node.address and (remedy := self._advise_on_name(node, error)):
+                error.finding = replace(error.finding, remedy=remedy)
+            if isinstance(error, NotRegistered) and node.address:
+                self._suggest_basename(node, error)
+            has_other_name = error.answers_as or (isinstance(error, NotRegistered) and error.finding.cause)
+            if has_other_name and node.address and self._source.config.get("node_basename"):
+                error.remedy_on_node = _RENAME_ODD_NODE
+            if "other_applications" in self._config:
+                self._check_for_other_application(node, error)
+            raise
+        except NodeUnreachable as error:
+            if port or error.finding.code != Code.PORT_CLOSED:
+                raise
+            # Without a given port, epmd has just reported this one.
+            if is_repeated:
+                error.finding = replace(error.finding, cause=_REGISTERED_BUT_CLOSED, remedy=_CHECK_LISTENER)
+                error.is_down = False
+                raise
+        await asyncio.sleep(_UNREGISTERS_WITHIN)
+        return await self._open_at_port(port, cookie, node, calls, is_repeated=True)
+
+    def _suggest_basename(self, node: Node, error: NotRegistered) -> None:
+        """Name the node that runs in place of a listed one, if the host has only one and its name is not configured."""
+        patterns, listed = self._config.get("other_applications") or (), node.name.partition("@")[0]
+        found = [one for one in error.registered if not any(fnmatchcase(one, pattern) for pattern in patterns)]
+        if len(found) == 1 and (advice := self._source.advise_on_name(node, found[0] + node.name.removeprefix(listed))):
+            cause = f"the node there is called {found[0]}@…, not {listed}@…"
+            error.finding = replace(error.finding, cause=cause, remedy=f"If it is the right node, {advice}")
+
+    def _check_for_other_application(self, node: Node, error: UnreachableError) -> None:
+        """Mark the error if another application runs at the node's address, or else name the option that says so."""
+        found = error.registered if isinstance(error, NotRegistered) else [str(error.answers_as).partition("@")[0]]
+        if not found or node.name.partition("@")[0] in found:
+            return
+        patterns = self._config["other_applications"] or ()
+        error.has_other_application = any(fnmatchcase(name, pattern) for name in found for pattern in patterns)
+        has_basename = any(source.config.get("node_basename") for source in self._source.parts)
+        if node.address and has_basename and not error.has_other_application:
+            # If no node has the listed basename, the option would only hide that the basename is wrong.
+            remedy = error.remedy_on_node or error.finding.remedy
+            error.remedy_on_node = ". ".join(filter(None, (remedy, _SHARED_SOURCE)))
+
+    def _advise_on_name(self, node: Node, error: UnreachableError) -> str:
+        """Return the remedy for a listed node that may have another name, or an empty string."""
+        if error.answers_as:
+            listed_hosts = {node.address, node.name.partition("@")[2]}
+            if error.answers_as.partition("@")[2] in _LOCAL_HOSTS and listed_hosts.isdisjoint(_LOCAL_HOSTS):
+                return _RENAME_LOCAL_NODE
+            advice = self._source.advise_on_name(node, error.answers_as)
+            return advice and f"If it is the right node, {advice}"
+        has_basename = self._source.config.get("node_basename")
+        may_be_misnamed = has_basename and isinstance(error, NotRegistered) and error.registered
+        return (
+            f"{error.finding.remedy}, and that epmd lists the name in config.node_basename" if may_be_misnamed else ""
+        )
+
+
+def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:
+    """Return the steps of connecting to a member, including the port-forward and epmd steps only if they are used."""
+    forward = (_FORWARD_PHASE,) if config["transport"] == PORT_FORWARD else ()
+    return (*forward, *(() if config["port"] else (_EPMD_PHASE,)), *_NODE_PHASES)
