@@ -13,7 +13,7 @@ import pytest
 _FACTOR = 2
 _LIMITS = {
     "common.polling": ("SETTLE_TIMEOUT", "UNCHANGED_TIMEOUT"),
-    "common.beam.members": ("_REMOVAL_TIMEOUT",),
+    "beam.members": ("_REMOVAL_TIMEOUT",),
     "ejabberd.changes": ("_LISTED_TIMEOUT", "_FORGET_TIMEOUT"),
     "erlang.connector": ("_LEAVE_TIMEOUT",),
     "erlang.pruner": ("_SYNC_TIMEOUT", "_DISCONNECT_TIMEOUT"),
@@ -22,7 +22,7 @@ _LIMITS = {
     "external.driver": ("_CONFIRM_TIMEOUT", "_CATCH_UP_TIMEOUT"),
     "rabbitmq.changes": ("_REPLICAS",),
     "redis_cluster.driver": ("GOSSIP", "_SYNC"),
-    "table_driver": ("_PROPAGATION_TIMEOUT", "_RETRY_TIMEOUT"),
+    "tables.table_driver": ("_PROPAGATION_TIMEOUT", "_RETRY_TIMEOUT"),
 }
 
 

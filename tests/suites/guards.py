@@ -127,12 +127,17 @@ GALERA = _tests("galera/test_galera.py", "heavy_node_stays_and_a_stopped_node_is
 
 # --- The main job ---
 SCHEDULES = (
+    *_tests(
+        "system/schedule/test_schedule_copies.py",
+        "schedule_with_prune_live_removes_a_node_only_after_its_own_list_has_had_it",
+    ),
     *_tests("system/schedule/test_schedule_project.py", "cron_job_runs_the_project_and_survives_a_failed_trial"),
     *_tests("system/schedule/test_schedule_kubernetes_pod.py", "cronjob_pod_heals_the_cluster"),
     *_tests("system/schedule/test_schedule_pauses.py", "ordinary_user_beside_the_cron_job_of_root"),
     *_tests("system/awx/test_awx_jobs.py", "failed_discovery_fails_the_inventory_update_and_removes_no_host"),
 )
 RUNS = (
+    "system/runs/test_upgrade_in_place.py",
     *_tests("system/docs/test_docs_quickstart.py", "quick_start_prints_the_documented_output"),
     *_tests("system/runs/test_loop.py", "loop_handles_discovery_changes_and_failures_without_reconnecting"),
     *_tests("system/runs/test_loop_watch.py", "failed_list_request_after_a_watch_event_prunes_nothing"),
@@ -211,5 +216,6 @@ KUBERNETES = (
         "object_of_format_1_opens_whole",
     ),
     "state/test_contract.py",
+    *_tests("state/test_two_clusters.py", "second_cluster_changes_nothing_until_it_is_renamed"),
     *_tests("state/test_restores.py", "restored_object_keeps_its_pause"),
 )
