@@ -10,3 +10,7 @@ bugfixes:
   - converge - after an edit of a topology's source or scope, ``converge_remove`` no longer waits an hour for the claim of
     the topology's earlier state, unless a schedule still uses that state. The refused run prints the command.
   - schedule - the advice to set another ``schedule_name`` also says when the topology needs another name.
+  - converge - a run by hand that does not share the state of its cluster's schedule on the same host, as after an edit of
+    the source, keeps the members that the schedule lists (``claimed``). The schedule would add them again.
+  - converge - the claim of another version of the same topology no longer advises deleting that state, which may be the
+    newer one. The warning ``schedule_behind`` ignores a list in a state that the schedule has left.

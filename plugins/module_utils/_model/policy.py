@@ -40,7 +40,7 @@ class AbsenceEvidence:
     ``elapsed``: for each unlisted member, the seconds since the first poll that omitted it.
     ``stopped``: for each unlisted member of a table that has run, the seconds that count since it stopped.
     ``claimed``: maps each node that another topology may list to the explanation for users.
-    ``claimed_before_edit``: the claimed nodes that only this topology's unused earlier state lists.
+    ``claimed_before_edit``: the claimed nodes that only unscheduled versions of this topology list.
     ``known``: maps member IDs to their names in the source.
     ``ran_on``: maps member IDs to the listed nodes on which earlier runs saw these members running.
     ``pods``: maps member IDs to the pods in which these members ran, or to nothing if they ran elsewhere.

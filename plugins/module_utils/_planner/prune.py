@@ -29,6 +29,10 @@ _DRAINING = (
     "the node has left the source and is still linked, and the policy keeps it. In a scale-down, let it stop. If it "
     "should stay, check the source"
 )
+_LIST_MAY_BE_OLD = (
+    "the member is still running, and a written list may be out of date. If a colleague has added the member, update "
+    "your list"
+)
 _NO_TIME = "unless it stops by itself, the member will also stay after the delay"
 _MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
 """The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
@@ -264,9 +268,9 @@ def _refuse_if_back(
     if name not in absence.returned:
         return None
     detail = (
-        "the node was disconnected and is back, probably through its application or an older schedule that still "
-        "lists it. It now stays, because each forced leave disturbs the application. Uninstall any such schedule, and "
-        "stop the node, list it in the source, or add it to policy.protect"
+        "the node was disconnected and is back, probably through its application, or a schedule or checkout that "
+        "still lists it. It now stays, because each forced leave disturbs the application. Update any such copy of the "
+        "project, and stop the node, list it in the source, or add it to policy.protect"
     )
     if rules.can_fence and not (policy.fence or _find_fragile_library(name, observation)):
         detail += ". If it may run alone, with its own singletons, you can also set policy.fence: true"
@@ -318,11 +322,9 @@ def _refuse_if_cluster_state_forbids_prune(
         # For a member table, the rules have already checked that a majority of voters is running and agrees.
         return None if rules.keeps_table else _refuse_without_majority(name, discovery, observation)
     if not may_prune_running_members(policy, rules):
-        return _refuse_prune(
-            name,
-            Reason.PRUNE_LIVE,
-            "the member is still running. If it should leave, stop it, or allow its removal with policy.prune_live",
-        )
+        cause = _LIST_MAY_BE_OLD if discovery.may_be_written(name) else "the member is still running"
+        detail = f"{cause}. If it should leave, stop it, or allow its removal with policy.prune_live"
+        return _refuse_prune(name, Reason.PRUNE_LIVE, detail)
     if rules.leaves_itself and name not in observation.views:
         return _refuse_prune(
             name,
@@ -370,8 +372,7 @@ def _refuse_if_list_may_be_old(
     return _refuse_unless_approved(name, discovery, observation, policy) or _refuse_prune(
         name,
         Reason.PRUNE_LIVE,
-        "the member is still running, and a written list may be out of date. If a colleague has added the member, "
-        "update your list. If it should leave, stop it, or name it in converge_remove (in a module's task, remove)",
+        f"{_LIST_MAY_BE_OLD}. If it should leave, stop it, or name it in converge_remove (in a module's task, remove)",
     )
 
 

@@ -87,7 +87,7 @@ def _accept(job: Job, discovery: Discovery) -> Discovery:
     if state.store.is_lost and state.converges:
         record.discovery = discovery
         raise RoundAborted(f"the damaged state may hold a pause, {record.abort_message_suffix}: {state.store.problem}")
-    if stale_schedule := state.copies.describe_stale_schedule(discovery):
+    if (stale_schedule := state.copies.describe_stale_schedule(discovery)) and not state.claims.has_schedule_moved():
         record.add_finding(stale_schedule)
     job.last.nodes = discovery.nodes or job.last.nodes
     return discovery

@@ -213,7 +213,7 @@ class RunRecord:
         self.events.returned = {
             name: (
                 f"the node left at {when} and is back, so something is reconnecting it, possibly the application on "
-                "the node, or an older schedule that still lists it"
+                "the node, or a schedule or checkout that still lists it"
             )
             for name, when in names.items()
         }

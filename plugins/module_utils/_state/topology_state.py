@@ -129,7 +129,7 @@ class TopologyState:
             "scheduled": None if state.scheduled is None else iso_time(now.to_unix_time(state.scheduled)),
             "schedule_version": state.schedule_version,
             "missing": {name: iso_time(now.to_unix_time(one.since)) for name, one in absences.items() if one},
-            "paused": self.pause.pause_message(),
+            "paused": None if self.store.is_foreign else self.pause.pause_message(),
             "holds": self.holds.summarize(),
             "changed": self.run_log.last_change_time(),
         }
@@ -208,7 +208,7 @@ def open_state(
                 state.warn(finding)
         return state
     state.pause, state.converges = PauseSwitch(state.store, cluster, neighbours), converges
-    state.must_last = must_last
+    state.must_last, state.claims.scheduled = must_last, location.scheduled
     state.store.label = cluster.label if cluster.is_confirmed else ""
     if backend and not converges:
         state.store.only_reads = read_definition(cluster_file, topology.name)

@@ -30,7 +30,7 @@ def test_printed_command_removes_the_host_that_the_pattern_excludes(tmp_path):
 
         converge("web")
         refused = converge("web:!web3")
-        assert "the state from before the change still lists the member" in refused.text
+        assert "another version of this topology" in refused.text
         assert is_whole(nodes)
         ansible.paste(refused, "To remove").ok()
         assert (nodes[2].peers(), is_whole(nodes[:2])) == (frozenset(), True)

@@ -198,7 +198,7 @@ def test_chat_hears_that_an_older_schedule_may_undo_a_removal(hooked):
         hooked.list(nodes[:2])
         hooked.run(**SCHEDULED).ok()
         assert heal(nodes)["changed"]
-        assert "older schedule" in _chat_after(hooked, 0) + _chat_after(hooked, 180)
+        assert "schedule or checkout" in _chat_after(hooked, 0) + _chat_after(hooked, 180)
 
 
 @pytest.mark.parametrize("duration", ["0", "0.1"])

@@ -5,7 +5,7 @@
 
 import hashlib
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -18,6 +18,7 @@ from ..directories.files import StateFiles
 from ..document.clock import ClockReading, now
 from ..document.records import MaintenanceRecord
 from ..document.schema import State
+from ..events.schedule_health import has_missed_runs
 from ..identity import schedules
 from ..identity.namesakes import ListedCluster, read_state_if_possible
 from ..identity.sameness import Likeness, Nodes
@@ -37,11 +38,13 @@ class StateLocation(NamedTuple):
     """The back end, or None if no state is stored, and warnings about other state that this run does not use.
 
     ``alternatives``: where the state may be if another source was the first, each with its name for messages.
+    ``scheduled``: the nodes that this cluster's schedules list with another state, each with the schedule in words.
     """
 
     backend: StateBackend | None
     warnings: Sequence[str] = ()
     alternatives: Sequence[tuple[StateBackend, str]] = ()
+    scheduled: Mapping[str, str] = frozendict()
 
 
 def locate_state(
@@ -147,8 +150,10 @@ def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockR
         f"{schedules.REINSTALL}"
         for name in (schedules.list_unrecorded_schedules() if may_share else ())
     ]
+    scheduled: dict[str, str] = {}
     for schedule in _find_schedules_with_topology(cluster) if may_share else ():
         name, recorded = schedule.name, find_recorded_folder(schedule)
+        scheduled |= dict.fromkeys(_list_nodes_of_schedule(schedule, recorded, clock()), schedule.subject)
         subject = f"this run does not share its lock with the schedule {name!r} on this host"
         if recorded.startswith(SCHEME):
             place = recorded.rpartition("/")[0]
@@ -171,14 +176,23 @@ def _prefer_state_of_schedule(cluster: ListedCluster, clock: Callable[[], ClockR
             continue
         if folders and schedule.likeness is Likeness.SAME:
             warnings.append(
-                f"{subject}, whose topology of this name has another source, driver or scope. Use the schedule's "
-                f"cluster file in {os.path.join(schedules.SCHEDULES, name)}, or install the schedule again"
+                f"{subject}, whose topology of this name has another source, driver or scope, so the schedule may "
+                f"undo this run's changes. Use the schedule's cluster file in {os.path.join(schedules.SCHEDULES, name)}"
+                ", or install the schedule again if this copy of the project is newer"
             )
         elif folders:
             warnings.append(f"{subject}, whose topology of this name has another source, driver or scope")
         else:
             warnings.append(f"{subject}, because the schedule has not run yet")
-    return StateLocation(StateFiles(_find_folder(default, cluster), clock), warnings)
+    return StateLocation(StateFiles(_find_folder(default, cluster), clock), warnings, scheduled=scheduled)
+
+
+def _list_nodes_of_schedule(schedule: KnownSchedule, recorded: str, time: ClockReading) -> Set[str]:
+    """Return the nodes that a running schedule of this cluster lists, by its state or else by its record."""
+    state = read_state_if_possible(recorded) if os.path.isabs(recorded) else State()
+    if schedule.likeness is not Likeness.SAME or has_missed_runs(state, time.seconds, 0.0):
+        return frozenset()
+    return state.nodes.keys() - state.unlisted.keys() or schedule.record.describe(schedule.topology).nodes.keys()
 
 
 def _list_folders_of_schedule(schedule: KnownSchedule, recorded: str) -> list[str]:

@@ -8,6 +8,7 @@ import shlex
 import threading
 import time
 from collections.abc import Hashable, Iterator, Sequence, Set
+from contextlib import suppress
 from typing import NamedTuple
 
 from ..._io.sharing import get_shared_instance
@@ -30,9 +31,9 @@ _UNREADABLE_STATE_MESSAGE = (
     "to its topology are not pruned. Pruning resumes after a day, or when that state is rewritten. If that topology no "
     "longer exists, run `{0.delete_command}`"
 )
-_EDITED = (
-    "this topology's source, driver or scope has changed, and the state from before the change still lists the member"
-)
+_LOOP_SILENCE = 900.0
+"""Seconds without a write after which a loop that was started by hand counts as stopped."""
+_OTHER_VERSION = "another version of this topology, with another source, driver or scope,"
 _UNKNOWN_CLAIM = "the stored state could not be read in full, so another topology may still list the member"
 
 
@@ -111,21 +112,31 @@ def find_claims(
         is_recent = _is_timestamp_recent(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now)
         theirs = ClusterDescription.of_state(state)._replace(has_current_addresses=is_recent)
         is_other_cluster = compare_clusters(ours, theirs) is Likeness.OTHER
-        is_scheduled = _is_used_by_schedule(own, state, now, backend.write_delay)
         is_own = _is_own_earlier_state(own, state)
+        is_scheduled = _is_used_by_schedule(own, state, now, backend.write_delay) or (
+            not is_own and _is_used_by_loop(state, now, backend.write_delay)
+        )
         expiry = state.ran + (_HOUR if is_own else _DAY)
         if now.seconds < expiry and not is_other_cluster and names & state.nodes.keys() and not _is_abandoned(state):
             claimants.append(_Claimant(state, other, expiry, is_own, is_scheduled))
     earlier = {name for one in claimants if one.is_own for name in one.state.nodes}
     claimants = [one for one in claimants if not (one.is_own and _only_lacked_scope(topology, own, one.state))]
     claimed = {name for one in claimants for name in names & one.state.nodes.keys()}
-    firm = {name for one in claimants if not _yields_to_name(own, one) for name in names & one.state.nodes.keys()}
+    in_use = [one for one in claimants if one.is_scheduled or one.state.topology != own.topology]
+    firm = {name for one in in_use for name in names & one.state.nodes.keys()}
     if firm:
-        detail = _describe_claims(own, claimants, _format_expiry(claimants, now))
+        other_topologies = [one for one in in_use if one.state.topology != own.topology]
+        detail = describe_scheduled_claim(f"a schedule runs {_OTHER_VERSION} which")
+        if other_topologies:
+            detail = _describe_claims(other_topologies, _format_expiry(claimants, now))
         yield from (NodeListedByOtherTopology(name, detail, is_own=name in earlier) for name in sorted(firm))
     if yielding := claimed - firm:
         expiry_time = _format_expiry([one for one in claimants if not yielding.isdisjoint(one.state.nodes)], now)
-        detail = f"{_EDITED}. The wait ends at {expiry_time}. To remove the member now, name it in converge_remove"
+        detail = (
+            f"{_OTHER_VERSION} lists the member. If that version is newer, update this copy of the project. Otherwise "
+            f"the wait ends at {expiry_time}, unless that version runs again. To remove the member now, name it in "
+            "converge_remove"
+        )
         yield from (NodeListedByOtherTopology(name, detail, "", name in earlier, True) for name in sorted(yielding))
     yield from (NodeListedByOtherTopology(name, "", is_own=True) for name in sorted(earlier & (names - claimed)))
 
@@ -147,11 +158,19 @@ def _is_abandoned(state: State) -> bool:
     return bool(state.only_read and is_withdrawn(state.only_read, state.topology))
 
 
-def _describe_claims(own: State, claimants: Sequence[_Claimant], expiry: str) -> str:
-    """Name all topologies that claim any of the nodes, with one command that ends all their claims."""
+def describe_scheduled_claim(subject: str) -> str:
+    """Explain the claim of a schedule that has another version of the topology. Either version may be the newer."""
+    return (
+        f"{subject} lists the member, and would add it again. If the schedule's version is newer, update this copy of "
+        "the project. Otherwise install the schedule again (restart a loop). Once it has run, name the member in "
+        "converge_remove"
+    )
+
+
+def _describe_claims(claimants: Sequence[_Claimant], expiry: str) -> str:
+    """Name the other topologies that claim any of the nodes, with one command that ends all their claims."""
     if len(claimants) > 1:
-        names = sorted({one.state.topology for one in claimants})
-        labels = [f"{name!r} before an edit" if name == own.topology else repr(name) for name in names]
+        labels = sorted({repr(one.state.topology) for one in claimants})
         # The commands of one back end differ only in their last word.
         commands = sorted(shlex.split(one.stored.delete_command) for one in claimants)
         command = shlex.join([*commands[0][:-1], *(words[-1] for words in commands)])
@@ -160,21 +179,11 @@ def _describe_claims(own: State, claimants: Sequence[_Claimant], expiry: str) ->
             "topologies still runs, give each its own policy.scope, or merge them. If all were renamed, edited or no "
             f"longer run, the wait ends at {expiry}. To end it now, run `{command}`"
         )
-    ((other, stored, _expiry, _is_own, is_scheduled),) = claimants
-    if own.topology != other.topology:
-        return (
-            f"topology {other.topology!r} manages the same cluster and still lists the member. Give each topology its "
-            f"own policy.scope, or merge the two topologies. If {other.topology!r} was renamed or no longer runs, the "
-            f"wait ends at {expiry}. To end it now, run `{stored.delete_command}`"
-        )
-    if is_scheduled:
-        return (
-            f"{_EDITED}. A schedule still uses that state, and would add the member again. Install the schedule again "
-            "with this change. Once its runs have left that state, name the member in converge_remove"
-        )
+    other, stored = claimants[0].state, claimants[0].stored
     return (
-        f"{_EDITED}. The wait ends at {expiry}, unless another inventory still runs a topology of this name. If none "
-        f"does, you can end the wait now with `{stored.delete_command}`"
+        f"topology {other.topology!r} manages the same cluster and still lists the member. Give each topology its "
+        f"own policy.scope, or merge the two topologies. If {other.topology!r} was renamed or no longer runs, the "
+        f"wait ends at {expiry}. To end it now, run `{stored.delete_command}`"
     )
 
 
@@ -193,16 +202,24 @@ def _is_used_by_schedule(own: State, other: State, now: ClockReading, write_dela
     return own.began is None or own.began < other.scheduled  # the runs of two schedules would alternate
 
 
-def _yields_to_name(own: State, claimant: _Claimant) -> bool:
-    """Return True for this topology's earlier state, if no schedule uses it.
+def _is_used_by_loop(other: State, now: ClockReading, write_delay: float) -> bool:
+    """Return True if a loop that was started by hand may still use the other state."""
+    has_loop = other.scheduled is None and any(one.is_scheduled for one in other.node_lists)
+    return has_loop and _is_timestamp_recent(_LOOP_SILENCE + write_delay, other.ran, now)
 
-    A schedule goes on with the old definition until it is installed again, so its last run may be later than the edit.
-    """
-    other = claimant.state
-    was_last_run_scheduled = other.scheduled is not None and other.ran is not None and other.scheduled >= other.ran
-    is_older = own.began is not None and (other.began is None or other.began < own.began)
-    is_left_by_schedule = was_last_run_scheduled and is_older and _has_same_name_and_list(own, other)
-    return (claimant.is_own or is_left_by_schedule) and not claimant.is_scheduled
+
+def has_schedule_moved(backend: StateBackend, own: State, now: ClockReading) -> bool:
+    """Return True if the schedule that has used this state now uses the state of another version of the topology."""
+    if own.scheduled is None or not is_possibly_listed_elsewhere(backend, own.nodes.keys(), now):
+        return False
+    with suppress(StateError):
+        for stored in backend.list_states(exact=False):
+            with suppress(ValueError):
+                other = decode_state(stored.content or b"", now)
+                is_later = other.scheduled is not None and other.scheduled > own.scheduled
+                if is_later and stored.location != backend.location and _has_same_name_and_list(own, other):
+                    return not _is_used_by_schedule(other, own, now, backend.write_delay)
+    return False
 
 
 def _has_same_name_and_list(own: State, other: State) -> bool:

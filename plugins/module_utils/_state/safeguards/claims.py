@@ -6,14 +6,14 @@
 Each topology stores the nodes that its discovery source lists. These are the nodes that it "claims".
 """
 
-from collections.abc import Callable, Set
+from collections.abc import Callable, Mapping, Set
 from typing import Any
 
 from ..._model.findings import Code, Finding
 from ..._model.options import Topology
 from ..storage.backend import StateBackend
 from ..storage.store import StateStore
-lazy from .claim_search import NodeListedByOtherTopology, find_claims, is_possibly_listed_elsewhere
+lazy from . import claim_search
 
 
 class OtherTopologyNodeFinder:
@@ -21,7 +21,8 @@ class OtherTopologyNodeFinder:
 
     ``found``: the result of the last check. It maps each such node to the explanation for users.
     ``listed_before_edit``: the checked nodes that this topology listed before an edit of its source or scope.
-    ``yielding``: the nodes in ``found`` that only an unused earlier state of this topology claims.
+    ``yielding``: the nodes in ``found`` that only unscheduled versions of this topology claim.
+    ``scheduled``: see ``StateLocation``.
     """
 
     def __init__(
@@ -30,6 +31,7 @@ class OtherTopologyNodeFinder:
         self.found: dict[str, str] = {}
         self.listed_before_edit: frozenset[str] = frozenset()
         self.yielding: frozenset[str] = frozenset()
+        self.scheduled: Mapping[str, str] = {}
         self._topology = topology
         self._backend = backend
         self._store = store
@@ -50,12 +52,15 @@ class OtherTopologyNodeFinder:
         now = self._store.clock()
 
         def read_claims() -> list[list[Any]]:
-            if not (exact or is_possibly_listed_elsewhere(backend, names, now)):
+            if not (exact or claim_search.is_possibly_listed_elsewhere(backend, names, now)):
                 return []
-            found = find_claims(self._topology, backend, self._store.state, names, members, now, exact)
+            found = claim_search.find_claims(self._topology, backend, self._store.state, names, members, now, exact)
             return [[*claim] for claim in found]
 
-        claims = list(map(NodeListedByOtherTopology._make, backend.run_once(read_claims)))
+        claims = list(map(claim_search.NodeListedByOtherTopology._make, backend.run_once(read_claims)))
+        for name in names & self.scheduled.keys():
+            detail = claim_search.describe_scheduled_claim(self.scheduled[name])
+            claims.append(claim_search.NodeListedByOtherTopology(name, detail, is_own=True))
         for claim in claims:
             if claim.detail:
                 self.found[claim.node] = claim.detail
@@ -63,3 +68,10 @@ class OtherTopologyNodeFinder:
                 self._warn(Finding(claim.problem, Code.STATE_UNAVAILABLE))
         self.listed_before_edit = frozenset(claim.node for claim in claims if claim.is_own)
         self.yielding = frozenset(self.found).difference(claim.node for claim in claims if not claim.yields_to_name)
+
+    def has_schedule_moved(self) -> bool:
+        """Return True if the schedule's list in this state is a leftover, because the schedule uses another state."""
+        backend, store = self._store.backend, self._store
+        if not backend:
+            return False
+        return backend.run_once(lambda: claim_search.has_schedule_moved(backend, store.state, store.clock()))

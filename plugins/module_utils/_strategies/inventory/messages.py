@@ -137,6 +137,7 @@ class Messages:
         if unmatched := _UNMATCHED.search(self._text):
             return (
                 f"config.hosts: {sanitize_program_message(unmatched[1])!r} matches no group or host in the sources. "
+                "If that host or group is gone, delete that part of the pattern, even if it is an exclusion. "
                 f"Groups that are built from cached facts do not count. To list the groups, run {PROGRAM} --graph"
             )
         path = self.unparsed_path

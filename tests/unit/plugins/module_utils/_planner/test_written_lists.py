@@ -129,6 +129,18 @@ def test_table_has_the_same_rules_for_any_source(is_generated, seen, policy, exp
     assert fate(discovery=discovery, seen=seen, rules=VOTING, member="x", scope=("*",), **policy) == expected
 
 
+@pytest.mark.parametrize("is_generated", [False, True])
+def test_refusal_in_a_table_says_that_a_written_list_may_be_out_of_date(is_generated):
+    discovery = listing("abc").derive(is_generated=is_generated)
+    action = decide(discovery, table("abcx"), VOTING, member="x", scope=("*",))
+    assert ("may be out of date" in action.detail, "policy.prune_live" in action.detail) == (not is_generated, True)
+
+
+def test_member_that_is_back_may_come_from_another_checkout():
+    action = decide(evidence={"returned": {GONE: "09:00"}})
+    assert (action.reason, "checkout" in action.detail) == ("reconnects", True)
+
+
 def test_member_that_stays_does_not_use_up_the_limit_of_a_dead_member():
     seen = seen_down(mesh((1, 2, 3, 4, 5)), 5)
     assert [fate(seen=seen, member=name(one), max_prune="1") for one in (4, 5)] == ["prune_live", "prune"]

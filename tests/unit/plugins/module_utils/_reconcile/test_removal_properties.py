@@ -129,7 +129,7 @@ def has_way_out(report):
 
 def is_waiting(report):
     """Return True if a report has a time, or waits for a node to stop or for the schedule to get an edit."""
-    return report.promise or re.search("ait ends at|In a scale-down|Once its runs have left", report.detail)
+    return report.promise or re.search("ait ends at|In a scale-down|Once it has run", report.detail)
 
 
 def is_stuck(reports, scene):

@@ -302,7 +302,7 @@ def test_nodes_listed_before_a_topology_was_edited_cannot_be_pruned_for_an_hour(
 @pytest.mark.parametrize(
     ("edit", "listed", "cause", "wait"),
     [
-        ({"strategy": "command", "config": {"argv": ["true"]}}, (1, 6, 7, 8), "has changed", 86400),
+        ({"strategy": "command", "config": {"argv": ["true"]}}, (1, 6, 7, 8), "another version", 86400),
         ({"topology": "talk"}, (1, 2, 3, 4), "renamed", 86400),
     ],
 )
@@ -317,6 +317,10 @@ def test_refusal_after_an_edit_says_when_the_wait_ends_and_how_to_end_it(tmp_pat
     assert refusal["reason"] == "claimed"
     assert cause in refusal["detail"]
     assert f"ends at {ends}" in refusal["detail"]
+    if "topology" not in edit:
+        after.topology = replace(after.topology, policy=replace(after.topology.policy, remove=(name(5),)))
+        assert pruned(after.converge(names(*listed))) == [name(5)]
+        return
     assert shlex.split(refusal["detail"].split("`")[1]) == ["rm", "-r", str(before.folder)]
     shutil.rmtree(before.folder)
     assert name(5) in pruned(after.converge(names(*listed)))

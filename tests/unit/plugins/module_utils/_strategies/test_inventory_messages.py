@@ -125,3 +125,10 @@ def test_fact_cache_is_found_in_the_configuration_and_the_environment(
     if variable:
         monkeypatch.setenv("ANSIBLE_CACHE_PLUGIN", variable)
     assert read_user_settings(f"{tmp_path}/ansible.cfg").has_fact_cache is expected
+
+
+def test_pattern_with_a_deleted_host_gets_the_advice_to_delete_that_part(tmp_path):
+    stderr = "[ERROR]: Could not match supplied host pattern, ignoring: web3\n"
+    reason = messages(tmp_path / "hosts.ini", "[web]\nweb1\n", stderr).describe_failure("failed", str.encode)
+    assert "'web3' matches no group or host" in reason
+    assert "delete that part of the pattern" in reason

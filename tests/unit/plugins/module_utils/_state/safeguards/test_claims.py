@@ -210,7 +210,7 @@ def test_name_overrides_the_claim_from_before_an_edit(unedited):
     edited = unedited.edit()
     result = edited.converge(FOUR)
     assert (refusals(result), result["removable"]) == ({name(5): "claimed"}, [name(5)])
-    advice = "ends at 2027-01-15 09:00 UTC. To remove the member now, name it in converge_remove"
+    advice = "ends at 2027-01-15 09:00 UTC, unless that version runs again. To remove the member now, name it"
     assert advice in result["refusal_causes"][0]["detail"]
     assert edited.remove(*result["removable"]) == [name(5)]
 
@@ -223,23 +223,61 @@ def test_name_does_not_override_the_claim_of_another_topology(tmp_path, unedited
     unedited.edit().assert_name_is_refused("'web'")
 
 
-def test_name_does_not_override_a_second_inventory_that_still_runs(unedited):
+def test_two_checkouts_get_both_possibilities_and_no_advice_to_delete_a_state(unedited):
+    unedited.converge(FIVE)
+    edited = unedited.edit()
+    edited.converge(FIVE)
+    for own, other in ((unedited, edited), (edited, unedited)):
+        edited.clock.advance(60)
+        other.converge(FIVE)
+        result = own.converge(FOUR)
+        (refusal,) = result["refusal_causes"]
+        assert "is newer, update this copy" in refusal["detail"]
+        assert ("rm -r" in refusal["detail"], result["removable"]) == (False, [name(5)])
+    assert edited.remove(name(5)) == [name(5)]
+
+
+def test_command_for_another_topology_spares_the_states_of_this_one(tmp_path, unedited):
+    web = RunsOfSchedule(tmp_path, unedited.cluster, clock=unedited.clock, topology="web", **DNS)
+    web.converge(FIVE)
+    unedited.converge(FIVE)
+    edited = unedited.edit()
+    (refusal,) = edited.converge(FOUR)["refusal_causes"]
+    subprocess.run(["sh", "-c", refusal["detail"].split("`")[1]], check=True)
+    assert (web.folder.exists(), unedited.folder.exists()) == (False, True)
+    assert edited.remove(name(5)) == [name(5)]
+
+
+def test_name_overrides_the_claim_only_once_a_loop_has_stopped(unedited):
+    unedited.open_state = lambda: open_state(
+        unedited.topology, unedited.memory, converges=True, loops=True, clock=unedited.clock
+    )
     unedited.converge(FIVE)
     edited = unedited.edit()
     edited.converge(FOUR)
     edited.clock.advance(60)
     unedited.converge(FIVE)
-    edited.assert_name_is_refused("another inventory")
+    edited.assert_name_is_refused("restart a loop")
+    edited.clock.advance(3600)
+    assert edited.remove(name(5)) == [name(5)]
+
+
+@pytest.mark.parametrize(("schedule", "warns"), [("heal", False), ("second", True)])
+def test_list_that_the_schedule_has_left_behind_gives_no_warning(tmp_path, host, schedule, warns):
+    old = RunsOfSchedule(tmp_path, Cluster(FIVE))
+    old.converge_on_schedule(FIVE)
+    old.edit().converge_on_schedule(FOUR, schedule)
+    assert ("schedule_behind" in {one["code"] for one in old.converge(FOUR)["findings"]}) == warns
 
 
 @pytest.mark.parametrize("runs_meanwhile", [0, 2])
 def test_name_overrides_the_claim_once_the_schedule_is_installed_again(unedited, runs_meanwhile):
     unedited.converge_on_schedule(FIVE)
     edited = unedited.edit()
-    edited.assert_name_is_refused("Install the schedule again")
+    edited.assert_name_is_refused("update this copy.*install the schedule again")
     for _run in range(runs_meanwhile):
         unedited.converge_on_schedule(FIVE)
-        edited.assert_name_is_refused("Install the schedule again")
+        edited.assert_name_is_refused("update this copy.*install the schedule again")
     edited.converge_on_schedule(FOUR)
     assert edited.remove(name(5)) == [name(5)]
 
@@ -249,7 +287,7 @@ def test_name_overrides_the_claim_only_once_a_second_schedule_has_stopped(unedit
     edited = unedited.edit()
     for _run in range(2):
         edited.converge_on_schedule(FOUR, "second")
-        edited.assert_name_is_refused("schedule still uses")
+        edited.assert_name_is_refused("would add it again")
         unedited.converge_on_schedule(FIVE)
     edited.clock.advance(7200)
     assert refusals(edited.converge(FOUR)) == {name(5): "claimed"}

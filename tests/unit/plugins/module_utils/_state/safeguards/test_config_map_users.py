@@ -17,6 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.r
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry
 
+from ..._planner.plans import mesh
 from .cluster_files import NODES, OTHERS, File
 
 pytestmark = pytest.mark.usefixtures("host")
@@ -279,3 +280,12 @@ def test_known_run_needs_no_further_poll_and_no_write(site):
     users = json.loads(site.objects[NAME]["data"]["state.json"])["users"]
     assert not any(site.is_refused(place, NODES) for place in ("bob", "ann"))
     assert (site.polls, json.loads(site.objects[NAME]["data"]["state.json"])["users"]) == (0, users)
+
+
+def test_state_of_another_cluster_is_not_reported_as_a_pause(site):
+    assert not site.is_refused("production", NODES)
+    staging = site.file("staging", OTHERS)
+    state = staging.open_state()
+    state.store.update(lambda _state: None)
+    assert state.store.is_foreign
+    assert state.build_state_summary(staging.found, mesh((5, 6)))["paused"] is None

@@ -5,14 +5,24 @@
 
 import json
 import os
+import time
+from dataclasses import replace
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.identity import schedules
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.places import location
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.places.known_schedules import TRIAL_KEY
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.unaware_schedules import (
     find_unaware_schedules,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pauses import ScheduledTopologies
+
+from tests.harness.simulation.cluster import Cluster
+from tests.harness.simulation.runs import pruned, refusals
 
 from .cluster_files import NODES, OTHERS, File, command
 
@@ -50,7 +60,7 @@ class Schedule:
             for name, value in {"SELFHEAL_CLUSTER_SCHEDULE": "nightly", **variables}.items():
                 patched.setenv(name, value)
             file = File(self._root / "etc/nightly/app.cluster.yml", memory=self._memory, **self._options)
-            return file.converge(NODES)["memory"]
+            return file.converge(file.nodes)["memory"]
 
 
 def find_unaware(file):
@@ -105,9 +115,59 @@ def test_edit_that_is_not_installed_does_not_take_the_schedules_directory(schedu
     edited = File(schedule.install().path, **EDIT)
     (problem,) = edited.open_state().problems
     assert "has another source, driver or scope" in problem
+    assert "may undo this run's changes" in problem
     assert find_unaware(edited)
     edited.inspect(NODES)
     assert list(schedule.home.iterdir()) == []
+
+
+GONE = max(NODES)
+SHORTER = {"nodes": NODES - {GONE}, "policy": {"scope": ["*"], "confirmation_interval": 0}}
+
+
+def converge_without_last_node(path, remove=None):
+    file = File(path, **SHORTER)
+    file.cluster = Cluster(NODES)
+    file.topology = replace(file.topology, policy=replace(file.topology.policy, remove=remove))
+    return file.converge(file.nodes)
+
+
+def deny(_path):
+    raise PermissionError
+
+
+@pytest.mark.parametrize("state", ["missing", "readable", "unreadable", "of a program"])
+def test_member_that_the_schedule_lists_stays_until_the_edit_is_installed(schedule, monkeypatch, state):
+    path = schedule.install(has_trial=True, **(command(NODES) if state == "of a program" else {})).path
+    if state != "missing":
+        schedule.run()
+    with monkeypatch.context() as patched:
+        if state == "unreadable":
+            patched.setattr(os, "listdir", deny)
+            patched.setattr(location, "read_state_if_possible", lambda _folder: State())
+        result = converge_without_last_node(path)
+        assert (refusals(result), result["removable"]) == ({GONE: "claimed"}, [])
+        with pytest.raises(RoundAborted, match=r"claimed.*'nightly'.*update this copy.*install the schedule again"):
+            converge_without_last_node(path, (GONE,))
+    schedule.install(has_trial=True, **SHORTER)
+    schedule.run()
+    assert pruned(converge_without_last_node(path, (GONE,))) == [GONE]
+
+
+def test_schedule_does_not_keep_a_member_that_only_its_earlier_state_lists(schedule):
+    schedule.install()
+    schedule.run()
+    path = schedule.install(nodes=SHORTER["nodes"], policy={"scope": ["a*"]}).path
+    schedule.run()
+    assert pruned(converge_without_last_node(path, (GONE,))) == [GONE]
+
+
+def test_schedule_that_has_stopped_keeps_no_member(schedule, monkeypatch):
+    path = schedule.install().path
+    schedule.run(SELFHEAL_CLUSTER_INTERVAL="60")
+    later = now()._replace(seconds=now().seconds + 3600, wall=time.time() + 3600)
+    monkeypatch.setitem(open_state.__kwdefaults__, "clock", lambda: later)
+    assert pruned(converge_without_last_node(path, (GONE,))) == [GONE]
 
 
 def test_other_cluster_of_the_same_name_keeps_its_own_state(schedule, tmp_path):
