@@ -14,13 +14,12 @@ from ..._model.findings import Code, Finding
 from ..document.clock import format_utc
 from ..document.records import ScheduleFailure
 from ..document.schema import State
+from ..places.known_schedules import has_missed_runs
 from ..storage.store import StateStore
 from ..transitions.runs import with_scheduled_run
 
 INTERVAL_VARIABLE = "SELFHEAL_CLUSTER_INTERVAL"
 """The role ``schedule`` sets this to the seconds between two runs. Without it, the interval is measured."""
-_MISSED_RUNS = 4
-_SHORTEST_SILENCE = 900.0
 _DAY = 86400.0
 _DAYS_UNTIL_FORGOTTEN = 30
 _MAX_CAUSE_LENGTH = 600
@@ -38,13 +37,6 @@ def has_schedule(state: State, now: float) -> bool:
 
 def is_overdue(store: StateStore) -> bool:
     return has_missed_runs(store.state, store.clock().seconds, store.write_delay)
-
-
-def has_missed_runs(state: State, now: float, write_delay: float) -> bool:
-    """Return True if a schedule has not written the state for several of its intervals."""
-    usual = max(state.schedule_gaps or (), default=_DAY / _MISSED_RUNS)
-    limit = max(_MISSED_RUNS * usual, _SHORTEST_SILENCE + write_delay)
-    return state.scheduled is not None and now - state.scheduled > limit
 
 
 class ScheduleHealth:

@@ -11,7 +11,9 @@ from typing import Any, NamedTuple
 
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.options import Topology
+from ..._model.policy import SECONDS_PER_DAY
 from ..directories.directory import find_directories_by_name, list_directories_by_source
+from ..document.schema import State
 from ..identity import schedules
 from ..identity.namesakes import ListedCluster, read_state_if_possible
 from ..identity.sameness import ClusterDescription, Likeness, compare_clusters
@@ -22,6 +24,8 @@ lazy from ..config_maps.address import SCHEME, object_name, parse_address
 lazy from ..identity.definitions import defines_topology, read_definition
 
 TRIAL_KEY = "scheduled_cluster"
+_MISSED_RUNS = 4
+_SHORTEST_SILENCE = 900.0
 
 
 class KnownSchedule(NamedTuple):
@@ -100,6 +104,13 @@ def find_folders_of_schedule(name: str, topology: str) -> list[str] | None:
         except FileNotFoundError:
             continue
     return None
+
+
+def has_missed_runs(state: State, now: float, write_delay: float) -> bool:
+    """Return True if a schedule has not written the state for several of its intervals."""
+    usual = max(state.schedule_gaps or (), default=SECONDS_PER_DAY / _MISSED_RUNS)
+    limit = max(_MISSED_RUNS * usual, _SHORTEST_SILENCE + write_delay)
+    return state.scheduled is not None and now - state.scheduled > limit
 
 
 def find_recorded_folder(schedule: KnownSchedule) -> str:

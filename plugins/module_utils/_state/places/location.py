@@ -18,13 +18,18 @@ from ..directories.files import StateFiles
 from ..document.clock import ClockReading, now
 from ..document.records import MaintenanceRecord
 from ..document.schema import State
-from ..events.schedule_health import has_missed_runs
 from ..identity import schedules
 from ..identity.namesakes import ListedCluster, read_state_if_possible
 from ..identity.sameness import Likeness, Nodes
 from ..storage.backend import StateBackend, StateError
 from ..storage.jobs import MEMORY_VARIABLE
-from .known_schedules import KnownSchedule, find_folders_of_schedule, find_recorded_folder, find_schedules_here
+from .known_schedules import (
+    KnownSchedule,
+    find_folders_of_schedule,
+    find_recorded_folder,
+    find_schedules_here,
+    has_missed_runs,
+)
 lazy from ..config_maps.address import SCHEME, parse_address
 lazy from ..config_maps.config_map import StateConfigMap  # most runs need no Kubernetes client
 lazy from ..config_maps.namespace import open_namespace, select_access

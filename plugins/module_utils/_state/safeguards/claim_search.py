@@ -15,9 +15,9 @@ from ..._io.sharing import get_shared_instance
 from ..._model.options import Topology
 from ..document.clock import ClockReading, format_utc
 from ..document.schema import State, decode_state
-from ..events.schedule_health import has_missed_runs
 from ..identity.namesakes import SCHEDULE_LABEL
 from ..identity.sameness import ClusterDescription, Likeness, compare_clusters
+from ..places.known_schedules import has_missed_runs
 from ..storage.backend import LISTING_SECONDS_PER_STATE, StateBackend, StateError, StoredState
 from ..storage.digests import hash_topology_without_scope
 lazy from ..identity.definitions import is_withdrawn
