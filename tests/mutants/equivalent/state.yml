@@ -108,3 +108,18 @@
   original: return bool(used) and max(used) >= max(since)
   mutated: return bool(used) and max(used) > max(since)
   reason: The two times come from different clock readings, and are never equal.
+- file: _state/transitions/forgetting.py
+  function: forget_nodes
+  original: lists = state.node_lists if not table and any(one.dropped_by for one in known.records.values()) else ()
+  mutated: lists = state.node_lists if not table and True else ()
+  reason: If no list has dropped a node, there is nothing to keep. The condition saves reading the lists.
+- file: _state/transitions/lists.py
+  function: find_in_other_lists
+  original: 'for one in state.node_lists if names else ():'
+  mutated: 'for one in state.node_lists if True else ():'
+  reason: Without names, no list adds one. The condition saves reading the lists.
+- file: _state/transitions/lists.py
+  function: _select_removed
+  original: named = ((name_in_entry(one), one) for one in entries) if state.removed else ()
+  mutated: named = ((name_in_entry(one), one) for one in entries) if True else ()
+  reason: Without removals, no entry is selected. The condition saves parsing the entries.

@@ -530,3 +530,19 @@ def test_poll_adds_to_the_absence_only_if_its_time_counts(counts_time, seconds):
     absences = after((0, 1, 2, 3, 4, 5), (10, 1, 2, 3, 4))
     absences.record_poll(discovered(1, 2, 3, 4), 60, counts_time)
     assert absences.build_absence_evidence(60).seconds_absent(name(5)) == seconds
+
+
+@pytest.mark.parametrize(
+    ("gap", "ttl", "first", "second", "counts"),
+    [
+        pytest.param(99, 120, (1, 2, 3, 4), (1, 2, 3, 4), False, id="early"),
+        pytest.param(100, 120, (1, 2, 3, 4), (1, 2, 3, 4), True, id="after a third of the delay"),
+        pytest.param(99, 98.5, (1, 2, 3, 4), (1, 2, 3, 4), True, id="the cache expires within a third"),
+        pytest.param(99, 120, (1, 2, 3, 4), (1, 2, 3), True, id="another list"),
+        pytest.param(99, 120, (1, 2, 3, 4, 5), (1, 2, 3, 4, 5), True, id="no member is absent"),
+    ],
+)
+def test_early_answer_is_no_poll_if_the_cache_would_then_postpone_a_removal(gap, ttl, first, second, counts) -> None:
+    poller = Poller().record_poll(answered(1000, ttl, *first), 1000)
+    poller.record_poll(answered(1000 + gap, ttl, *second), 1000 + gap)
+    assert poller.absences.polls.last == 1000 + (gap if counts else 0)

@@ -9,7 +9,14 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding, Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath, Hold, HoldStatus
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Unreachable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import (
+    CONNECT,
+    KEEP,
+    PRUNE,
+    REFUSE,
+    Action,
+    Plan,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE, ChangeBlockers
@@ -96,6 +103,14 @@ def test_withheld_member_may_still_be_repaired():
     assert replace(NO_STORED_STATE, withheld=WITHHELD, is_mesh=False).refuse_action_if_blocked(repair) == repair
 
 
+@pytest.mark.parametrize("is_mesh", [True, False])
+def test_pause_withdraws_the_promised_time_in_a_mesh_and_keeps_the_obstacles_of_a_table(is_mesh):
+    waiting = Action(REFUSE, "x", Reason.NOT_YET, refused=PRUNE, detail="can be pruned at noon")
+    found = replace(NO_STORED_STATE, paused="upgrade", is_mesh=is_mesh).refuse_action_if_blocked(waiting)
+    assert found.reason == "not_yet"
+    assert found.detail.endswith("until the pause ends: upgrade" if is_mesh else "at noon")
+
+
 def steps(found: Plan) -> dict[str, str]:
     return {action.node: action.reason if action.refused else action.kind for action in found.actions}
 
@@ -155,6 +170,19 @@ def test_withheld_node_is_not_used_to_connect_the_other_nodes():
 )
 def test_withheld_node_of_a_table_is_refused_unless_it_is_a_full_member(seen, expected):
     assert steps(plan_table("abcx", seen, withheld=WITHHELD)) == expected
+
+
+@pytest.mark.parametrize(
+    ("reason", "expected"), [(Reason.REPAIR, {"x": "connect"}), (Reason.MISSING, {"x": "superseded", "y": "connect"})]
+)
+def test_step_of_a_withheld_member_delays_the_next_node_only_if_it_is_a_repair(reason, expected):
+    class OneStepAtATime(VotingRules):
+        def plan_additions(self, _discovery, _observation, wanted, _staying):
+            return [Action(CONNECT, "x", reason) if "x" in wanted else Action(CONNECT, "y", Reason.MISSING)]
+
+    gates = replace(NO_STORED_STATE, is_mesh=False, withheld=WITHHELD)
+    found = plan(listing("abxy"), table("abx"), ANY_NAME, OneStepAtATime(reversible=False), gates=gates)
+    assert steps(found) == expected
 
 
 @pytest.mark.parametrize("options", [{}, {"prune_live": True}, {"remove": ("p",)}])

@@ -187,9 +187,22 @@ def test_override_of_a_primary_also_names_its_refused_replicas():
 
 def test_naming_a_member_is_not_tried_for_a_connect():
     def planner(policy):
+        assert not policy.remove
         return refuse("no_memory" if policy.accept_loss else "last_copy", kind=CONNECT, doubted=("q",))
 
     assert explain(planner, cluster(member()))[0][0].startswith("there are 2 obstacles")
+
+
+def test_stale_answer_behind_another_obstacle_is_overridden_by_the_name():
+    def planner(policy):
+        return refuse("drain") if not policy.drain else allow() if policy.remove else refuse("unconfirmed")
+
+    _details, (override,) = explain(planner)
+    assert override.variables == {"converge_remove": ["id-x"], "converge_policy_override": {"drain": True}}
+
+
+def test_removal_that_only_awaits_its_second_answer_is_not_tried_by_name():
+    assert explain(lambda policy: refuse("min_nodes" if policy.remove else "unconfirmed")) == (["why unconfirmed"], [])
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import SourceListing
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.named_removals import find_removable_members
@@ -215,3 +216,47 @@ def test_facts_of_other_lists_are_found_under_the_name_in_the_source(key, reason
     evidence = {"known": {"x": "host"}, key: {"host": "why"}}
     action = decide(listing("abc"), table("abc", dead="x"), VOTING, evidence, "x", scope=("*",), **DELAY)
     assert (action.reason, action.detail) == (reason, "why")
+
+
+def test_delay_promises_no_time_if_the_member_would_stay_after_it():
+    assert "can be pruned at" in decide(discovery=GENERATED, **DELAY).detail
+    waiting = decide(discovery=GENERATED, seen=HORDE, **DELAY)
+    assert waiting.reason == "not_yet"
+    assert "also stay after the delay: the node or its peers have loaded Horde" in waiting.detail
+
+
+def test_delay_that_cannot_be_counted_reports_that_cause_before_a_later_obstacle():
+    refusal = decide(discovery=GENERATED, seen=HORDE, evidence={"no_timers": "the state is temporary"}, **DELAY)
+    assert refusal.reason == "no_memory"
+    assert refusal.detail.endswith("the state is temporary")
+
+
+@pytest.mark.parametrize(
+    ("facts", "expected"),
+    [(["restarted"], "handover"), (["of_other_lists"], "handover"), (["restarted", "of_other_lists"], "superseded")],
+)
+def test_handover_keeps_a_member_unless_the_schedule_itself_restarts_its_timer(facts, expected):
+    assert fate(evidence={fact: {GONE: "why"} for fact in facts}, handover_for=60.0, prune_live=True) == expected
+
+
+@pytest.mark.parametrize(
+    ("before_edit", "policy", "expected"),
+    [(names(4), NAMED, "prune"), (names(4), {"prune_live": True}, "claimed"), (names(5), NAMED, "claimed")],
+)
+def test_name_overrides_only_the_claim_of_the_topology_before_an_edit(before_edit, policy, expected):
+    assert fate(evidence={"claimed": {GONE: "why"}, "claimed_before_edit": before_edit}, **policy) == expected
+
+
+@pytest.mark.parametrize(("lost", "cause"), [(True, "driver_config.lost has"), (False, "the source does not list")])
+def test_removal_names_the_option_that_declares_the_member_lost(lost, cause):
+    seen = table("abc", dead="x", x={"lost": lost})
+    action = decide(listing("abc"), seen, VOTING, member="x", scope=("*",))
+    assert action.kind == "prune"
+    assert cause in action.detail
+
+
+@pytest.mark.parametrize(("member", "pattern"), [("app@host", "app@*"), ("web4", "web*")])
+def test_suggested_scope_matches_the_member(member, pattern):
+    inputs = listing("a"), Observation({"a": View("a", frozenset([member]))}), PAIRWISE
+    assert decide(*inputs, member=member, scope=()).detail.endswith(f"such as {[pattern]}")
+    assert decide(*inputs, member=member, scope=(pattern,)).reason not in ("no_scope", "out_of_scope")

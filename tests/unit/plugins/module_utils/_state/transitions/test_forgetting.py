@@ -12,6 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.k
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import (
     Eviction,
     MemberProcess,
+    NodeList,
     Removal,
     Replica,
 )
@@ -22,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.transition
     Stage,
 )
 
-from ..._planner.plans import discovered, listing, mesh, name, names, table
+from ..._planner.plans import discovered, lettered, listing, mesh, name, names, table
 from .readings import POLICY, WALL, observe, own_list
 
 WEEK = 7 * 86400
@@ -79,6 +80,20 @@ def test_process_ends_when_it_has_stopped_or_was_removed(left, fields, stays):
 def test_lists_of_a_former_member_end_with_its_process(left, stopped):
     former = knowing(KnownNode(dropped_by=frozenset("a"), process=PROCESS), left=left)
     assert observe(former, discovered(1, 2), OUT, stopped=stopped).known_nodes.records == {}
+
+
+@pytest.mark.parametrize(("seen", "stays"), [(lettered("ab"), True), (table("ab"), False)], ids=["mesh", "table"])
+def test_lists_of_a_former_member_of_a_mesh_stay_while_an_old_list_has_the_node(seen, stays):
+    dropped = KnownNode(dropped_by=frozenset(["laptop"]))
+    records = KnownNodes({"a": KnownNode(process=PROCESS), "x": dropped, "y": dropped})
+    state = State(known_nodes=records, node_lists=[NodeList(frozenset("abx"), "old", WALL, ("old",))])
+    known = observe(state, listing("ab"), seen).known_nodes
+    assert [key for key in "xy" if known.get(key).dropped_by] == (["x"] if stays else [])
+
+
+def test_disconnected_guest_does_not_become_once_listed():
+    guest = KnownNode(eviction=EVICTION)
+    assert observe(knowing(guest), discovered(1, 2), OUT).known_nodes.get(name(3)) == guest
 
 
 @pytest.mark.parametrize(

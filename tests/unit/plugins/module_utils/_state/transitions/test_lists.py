@@ -131,3 +131,7 @@ def test_nodes_are_foreign_if_only_an_unrelated_list_has_them(owners, foreign, s
 def test_state_without_owners_shows_them_by_its_lists(copy, foreign):
     state = State(node_lists=[NodeList(frozenset("xy"), "a copy", WALL, (copy,))])
     assert find_foreign_nodes(state, own_list(AB), AB).owners.keys() == foreign
+
+
+def test_stored_list_without_a_copy_shows_no_owner():
+    assert not find_foreign_nodes(State(node_lists=[NodeList(frozenset("xy"))]), own_list(AB), AB).owners
