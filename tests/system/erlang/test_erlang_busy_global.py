@@ -5,7 +5,7 @@
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import connector
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import round as rounds
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.kinds import mesh as mesh_steps
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import exclusive
 
 from tests.harness.erlang.beam import beams, is_whole, join, wait_whole
@@ -85,7 +85,7 @@ def test_node_that_recovers_just_before_its_repair_is_not_reported_as_rejoined(m
         await connect(*arguments)
 
     monkeypatch.setattr(connector.ErlangConnector, "connect", recover_and_connect)
-    monkeypatch.setattr(rounds, "_WAITS_FOR_SYNCHRONISATION", 1)
+    monkeypatch.setattr(mesh_steps, "_WAITS_FOR_SYNCHRONISATION", 1)
     with beams(3) as nodes:
         join(nodes)
         set_synchronised(nodes[1], "[]")
