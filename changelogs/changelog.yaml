@@ -1772,3 +1772,99 @@ releases:
       - secret-file-options.yml
       - summary.yml
     release_date: '2027-01-10'
+  4.0.0-a2:
+    changes:
+      breaking_changes:
+        - converge, membership - a schedule or a loop never removes a member that
+          only another node list has had, even with ``policy.prune_live`` or ``policy.prune_unauthoritative``.
+          Name the member in ``converge_remove``. With a written list, it does not
+          add again a member that another list has removed, now also in a mesh. To
+          bring that member back, run ``converge`` by hand.
+        - 'converge, membership - in a mesh, a running member that a static list or
+          an INI, YAML or TOML inventory omits now stays, with the reason ``prune_live``.
+          Stop the node, or name it in ``converge_remove`` (in a module''s task, ``remove``).
+          ``policy.prune_live: true`` removes such members too, but also disconnects
+          guests.'
+        - converge, membership - runs no longer decide which copy's node list is newer,
+          and never run git. Delete ``converge_make_current`` and the module option
+          ``make_current``. Pull before a run by hand, because an old checkout can
+          remove a member that stays dead for the whole delay.
+        - membership, membership_info - the result key ``memory.superseded`` and the
+          override with the reason ``superseded`` are gone. Read ``refused`` and ``removable``
+          instead.
+        - schedule - the trial no longer checks whether the node list is outdated,
+          and the role no longer runs git. Delete ``schedule_make_current``, and ``make_current``
+          from ``schedule_awx_operations``. To remove a member that the schedule keeps,
+          name it in ``converge_remove``.
+        - schedule - upgrade a schedule before anyone runs ``converge`` with this
+          release on its state. Release 3 takes the list of the last run by hand for
+          the newest, so after a run from an old checkout it can remove a newer member.
+        - state - a run fails, and stores and changes nothing, if another cluster
+          has used its ConfigMap within a day. Two clusters with one topology name
+          and ``memory`` in one Kubernetes namespace shared their timers and pauses.
+          Rename one of the topologies, or give it another namespace.
+      bugfixes:
+        - converge - a run by hand promises no time for a removal while a schedule
+          still lists the member. It says to install the schedule again, or to name
+          the member.
+        - converge - a run by hand that does not share the state of its cluster's
+          schedule on the same host, as after an edit of the source, keeps the members
+          that the schedule lists (``claimed``). The schedule would add them again.
+        - converge - after an edit of a topology's source or scope, ``converge_remove``
+          no longer waits an hour for the claim of the topology's earlier state, unless
+          a schedule still uses that state. The refused run prints the command.
+        - converge - the claim of another version of the same topology no longer advises
+          deleting that state, which may be the newer one. The warning ``schedule_behind``
+          ignores a list in a state that the schedule has left.
+        - converge - with the default policy, an old checkout or schedule no longer
+          disconnects a newer running member.
+        - membership - ``not_yet`` promises no time if a pause, Horde, an unknown
+          entry in ``policy.protect`` or another known obstacle would keep the member
+          after the delay. It names the obstacle instead.
+        - membership - behind a DNS cache, a member is removed at the promised time.
+          A state in a ConfigMap no longer takes the runs with cached answers for
+          an outage, which restarted the delay.
+        - membership - runs by hand between the runs of a slow schedule no longer
+          restart the delay of a removal, as they did with a state in a ConfigMap
+          or after a reboot.
+        - membership, maintenance - a loop loads all its code when it starts, and
+          a single run before it takes the lock, so that an upgrade of the collection
+          in place does not mix two releases in a change.
+        - 'membership_info - with ``policy.absent_for: 0`` behind a DNS cache, report
+          ``not_yet`` and its time, as ``membership`` does.'
+        - membership_pause - a pause before the first run of a written list no longer
+          makes the schedule, or another checkout, start a second state in the same
+          directory.
+        - schedule - an AWX job no longer advises variables that its template ignores.
+          It names the workflow ``remove`` or a survey, or says which prompt a template
+          needs, and prints variables as JSON.
+        - schedule - if AWX launches the workflow ``remove`` on a schedule, it no
+          longer requests approval for a member that only waits for its delay, or
+          for the old nodes of a deploy.
+        - schedule - runs by hand on the schedule's host share its state as soon as
+          it is installed, or installed again after an edit. They also follow it to
+          a directory that the schedule's topology names in ``memory``.
+        - schedule - the advice to set another ``schedule_name`` also says when the
+          topology needs another name.
+        - schedule - the trial fails if the runs could not write their ConfigMap,
+          for example because of a quota, also with the backends systemd, cron and
+          kubernetes.
+        - schedule - the trial in AWX no longer writes the state. A refused installation
+          for staging could store its nodes in production's state.
+      minor_changes:
+        - membership - a run on a healthy cluster loads less code, and so takes less
+          CPU time.
+        - schedule - in AWX, the workflow ``remove`` has a survey for the members
+          to propose, so it can remove any member that ``converge_remove`` can, including
+          a guest. Run the role again to add the survey.
+      release_summary: A pre-release of 4.0. A written node list removes a running
+        member of a mesh only by name, and a state in Kubernetes belongs to one cluster.
+        Read the porting guide before you upgrade.
+    fragments:
+      - awx-remove.yml
+      - load-less.yml
+      - promised-times.yml
+      - schedule-trial.yml
+      - state-of-one-cluster.yml
+      - written-lists.yml
+    release_date: '2027-01-10'
