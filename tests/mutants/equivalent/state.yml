@@ -123,3 +123,15 @@
   original: named = ((name_in_entry(one), one) for one in entries) if state.removed else ()
   mutated: named = ((name_in_entry(one), one) for one in entries) if True else ()
   reason: Without removals, no entry is selected. The condition saves parsing the entries.
+- file: _state/copies/project_copies.py
+  function: ProjectCopies.describe_list
+  original: 'if self.copy.pod:'
+  mutated: 'if True:'
+  reason: Only a pod stores its revision. The condition saves computing it.
+- file: _state/copies/project_copies.py
+  function: ProjectCopies.find_removed
+  original: 'if not (self._store.state.removed and self.copy.is_unattended):'
+  mutated:
+    - 'if False:'
+    - 'if not (True and self.copy.is_unattended):'
+  reason: The rule finds no node without removals, or in a run by hand. The early return saves comparing the lists.

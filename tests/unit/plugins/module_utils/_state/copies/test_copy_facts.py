@@ -4,6 +4,7 @@
 """What a copy of a project stores and reports, for written, live and mixed sources, without a run around it."""
 
 from dataclasses import replace
+from hashlib import sha256
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunMode
@@ -11,6 +12,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_absence_evidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.digests import (
+    hash_topology_on_any_controller,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
 
@@ -92,6 +96,18 @@ def test_address_distinguishes_the_entries_of_a_written_list_only(open_copy):
     assert open_copy(LAPTOP, dns()).copies.describe_list(moved).entries == {"app@one"}
 
 
+def test_one_written_source_gives_each_copy_its_own_list_with_addresses(open_copy):
+    moved = Discovery.complete([Node("app@one", address="192.0.2.1")])
+    one, other = (open_copy(copy, MIXED).copies.describe_list(moved) for copy in (LAPTOP, ProjectCopy("colleague")))
+    assert one.entries == {"app@one at 192.0.2.1"}
+    assert one.key != other.key
+
+
+def test_live_list_of_a_run_by_hand_has_the_key_under_which_release_3_stores_it(open_copy, tmp_path):
+    query = hash_topology_on_any_controller(Runs(tmp_path, Cluster(THREE), policy={}, **dns()).topology)
+    assert open_copy(LAPTOP, dns()).copies.describe_list(listed(THREE)).key == sha256(query.encode()).hexdigest()[:12]
+
+
 def test_source_id_differs_between_api_servers_in_the_environment(open_copy, monkeypatch):
     source = {"strategy": "kubernetes", "config": {"namespace": "chat", "service_name": "a", "node_basename": "app"}}
 
@@ -162,3 +178,9 @@ def test_member_outside_the_scope_is_not_stored_as_never_listed(open_copy):
 )
 def test_schedule_keeps_an_unlisted_member_only_if_a_written_list_may_lack_it(open_copy, source, discovery, kept):
     assert keeps(open_copy(SCHEDULE, source), discovery, mesh(FOUR))[0] == kept
+
+
+@pytest.mark.parametrize(("copy", "restarted"), [(SCHEDULE, names(4)), (LAPTOP, frozenset())])
+def test_only_a_schedule_restarts_the_delay_of_a_member_that_a_colleague_lists(open_copy, copy, restarted):
+    record(open_copy(ProjectCopy("colleague", "a colleague")), listed(FOUR))
+    assert open_copy(copy).copies.find_restarted_timers(listed(THREE), mesh(FOUR)).keys() == restarted

@@ -6,7 +6,7 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceListing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import MissingMember, PollHistory
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.known_nodes import KnownNode, KnownNodes
@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.transition
     Stage,
 )
 
-from ..._planner.plans import discovered, listing, mesh, name, names, table
+from ..._planner.plans import discovered, lettered, listing, mesh, name, names, table
 from .readings import POLICY, TABLE_RULES, WALL, clock, discover, observe, own_list
 
 WRITTEN = discovered(1, 2)
@@ -185,3 +185,18 @@ def test_each_fact_survives_the_stored_form_and_a_merge():
         assert decode_state(encode_state(one, clock(0)), clock(0)).known_nodes == one.known_nodes
         merged = merged.merge(one.known_nodes)
     assert merged.records == {"a": whole}
+
+
+@pytest.mark.parametrize(
+    ("seen", "generated", "kinds"),
+    [
+        pytest.param(lettered("ab"), "a", ["generated", "written"], id="mixed sources"),
+        pytest.param(lettered("ab"), "ab", ["", ""], id="only generated sources"),
+        pytest.param(lettered("ab"), "", ["", ""], id="only written sources"),
+        pytest.param(table("ab"), "a", ["", ""], id="a table"),
+    ],
+)
+def test_kind_of_source_is_stored_only_for_a_mesh_with_both_kinds(seen, generated, kinds):
+    listings = tuple(SourceListing(one, frozenset(one), is_generated=one in generated) for one in "ab")
+    known = observe(State(), listing("ab").derive(listings=listings), seen).known_nodes
+    assert [known.get(one).source_kind for one in "ab"] == kinds

@@ -5,7 +5,11 @@
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import SourceListing
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import NodeList, Removal
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import (
+    ANY_SCHEDULE,
+    NodeList,
+    Removal,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import State
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.lists import (
     find_new_machines,
@@ -18,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.transition
 from ..._planner.plans import listing, table
 from .readings import LAPTOP, WALL, own_list
 
-SCHEDULE = ProjectCopy("schedule", "the schedule", is_schedule=True)
+SCHEDULE = ProjectCopy("nightly", "the schedule", is_schedule=True)
 AB, ABX = listing("ab"), listing("abx")
 REMOVAL = Removal(WALL, "a colleague", "")
 DAY = 86400
@@ -38,7 +42,7 @@ def test_removed_node_may_return_if_a_person_lists_it_or_a_whole_list_adds_it(co
 
 
 @pytest.mark.parametrize("is_scheduled", [True, False])
-def test_run_by_hand_does_not_change_whether_a_loop_uses_its_list(is_scheduled):
+def test_run_by_hand_does_not_change_whether_a_schedule_uses_its_list(is_scheduled):
     (new,) = with_list(State(node_lists=[stored(LAPTOP.key, is_scheduled)]), own_list(ABX), WALL).node_lists
     assert (new.names, new.is_scheduled) == (ABX.names, is_scheduled)
 
@@ -75,3 +79,16 @@ def test_schedule_counts_as_running_for_a_day_and_its_longest_interval(gaps, sec
     state = State(node_lists=[stored(SCHEDULE.key, is_scheduled=True)], schedule_gaps=gaps)
     assert find_other_schedules(state, own_list(ABX), WALL + seconds - 1) == state.node_lists
     assert find_other_schedules(state, own_list(ABX), WALL + seconds) == []
+
+
+@pytest.mark.parametrize(("copy", "count"), [(SCHEDULE, 1), (LAPTOP, 2)])
+def test_only_a_schedule_replaces_the_list_of_an_upgraded_schedule(copy, count):
+    state = State(node_lists=[stored(ANY_SCHEDULE, is_scheduled=True)])
+    assert len(with_list(state, own_list(ABX, copy), WALL).node_lists) == count
+
+
+def test_lists_differ_only_if_their_entries_and_their_queries_do():
+    own, other = own_list(ABX), stored("another")
+    assert own.differs_from(other)
+    assert not own.differs_from(other._replace(names=own.entries))
+    assert not own.differs_from(other._replace(copies=("another", own.query)))
