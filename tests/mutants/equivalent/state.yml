@@ -134,4 +134,11 @@
   mutated:
     - 'if False:'
     - 'if not (True and self.copy.is_unattended):'
+    - 'if not (self._store.state.removed and True):'
+    - 'if not (self._store.state.removed or self.copy.is_unattended):'
   reason: The rule finds no node without removals, or in a run by hand. The early return saves comparing the lists.
+- file: _state/copies/project_copies.py
+  function: ProjectCopies.record_removals
+  original: 'if new:'
+  mutated: 'if True:'
+  reason: Without new removals, the stored ones stay the same. The condition saves a write.
