@@ -54,7 +54,7 @@ class RunContext(NamedTuple):
     skips_writes: bool = False
 
     def requiring_lasting_state(self) -> RunContext:
-        """Require the state in a user's own AWX job. The role ``schedule`` checks that of its jobs at installation."""
+        """Require a lasting state in a user's own AWX job. The role ``schedule`` checks its jobs' state itself."""
         return self._replace(needs_lasting_state=bool(self.awx and not self.awx.templates))
 
     def to_environment(self) -> dict[str, str]:

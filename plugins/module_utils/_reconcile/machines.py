@@ -53,7 +53,7 @@ async def find_machines(
 async def read_known_names(
     nodes: Iterable[str], named: NamedHosts, discovery: Discovery, observation: Observation, by_first_label: bool = True
 ) -> KnownNames:
-    """Return the names of these nodes, including those of the named hosts."""
+    """Return the names of these nodes, including the names of the inventory hosts that the user has named."""
     machines = {host: names for host, names in named.items() if isinstance(names, list)}
     identities = identify_members(nodes, discovery.nodes, observation)
     hosts = (await find_machines(identities, machines, by_first_label)).hosts if machines else {}

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One round of reconciliation: discover, observe, plan, and then, under the lock, apply and verify.
 
-A *connect* adds a listed node that is no member. A *prune* removes a member that the source does not list. The planner
+A *connect* adds a listed node that is not a member. A *prune* removes a member that the source omits. The planner
 (``_planner/plan.py``) is pure, and alone decides on both, or refuses them with a reason. A round gives it fresh
 readings, and each reading also advances the stored state, such as the time for which a member has been unlisted.
 

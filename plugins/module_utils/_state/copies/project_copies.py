@@ -93,7 +93,7 @@ class ProjectCopies:
     def find_foreign_members(
         self, discovery: Discovery, observation: Observation
     ) -> tuple[Mapping[str, str], frozenset[str]]:
-        """Return the unlisted members that a schedule keeps: the refusals for those of other lists, and the unknown."""
+        """Return a refusal for each member that only other lists have had, and the members that no list has had."""
         if not (unlisted := self._name_unlisted(discovery, observation)):
             return {}, frozenset()
         state, own = self._compare(discovery)

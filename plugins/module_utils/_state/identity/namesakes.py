@@ -143,7 +143,7 @@ class ListedCluster:
 
 
 def _describe_state(state: State) -> ClusterDescription:
-    """Describe the cluster of a state's last run, or that of its pause if ``pause`` has created the state."""
+    """Describe the cluster of a state's last run, or the paused cluster if ``pause`` has created the state."""
     ran = ClusterDescription.of_state(state)
     return ran if ran.last_nodes else ran._replace(nodes=ClusterDescription.of_pause(state).nodes)
 

@@ -22,9 +22,9 @@ def forget_nodes(state: State, reading: ClusterReading) -> State:
     """Forget each node that is no longer a member, because another node may get its name and its address.
 
     A mesh's node may still run or return, so its process and its eviction are kept until the process has ended.
-    So are the lists that have dropped it, because a handover or the end of a partition may make it a member again.
-    They also stay while an old list has the node, which would otherwise seem to be the only one that has had it.
-    A disconnected node that restarts and returns is no guest.
+    ``dropped_by`` lasts as long, because a handover or the end of a partition may make the node a member again. It also
+    lasts while an old list has the node, so that the schedule can still remove it. ``was_listed`` lasts as long as the
+    eviction, so that a disconnected node that restarts and returns is not a guest.
     """
     known, observation, table = state.known_nodes, reading.observation, reading.observation.member_table
     # A lone node without data lists no old member.

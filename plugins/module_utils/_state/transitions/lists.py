@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rule that stores the node list of each copy of the project, and the questions that those lists answer.
 
-The lists have no order, because no run can know which is newest. A schedule has nobody to ask, so it removes only the
+The lists have no order, because no run can know which is newest. A schedule runs unattended, so it removes only the
 members that its own list has had, and does not undo the removals of another list.
 """
 
