@@ -317,13 +317,16 @@ def test_connect_that_costs_links_beside_a_silent_member_is_held(five: list[Beam
 @pytest.mark.isolated
 def test_islands_that_both_list_a_silent_member_have_their_paths_tested() -> None:
     with beams(5, arguments=SLOW_TICKS) as nodes:
-        *_mesh, one, other, silent = nodes
+        *mesh, one, other, silent = nodes
         connect_from_own_address(nodes)
-        join(nodes)
+        join([*mesh, silent])
+        # A broken link leaves such islands too, but whether global then ejects both of its ends is a race.
+        silent.eval("sys:suspend(global_name_server)")
+        for node in (one, other):
+            node.eval(f"true = net_kernel:connect_node('{silent.name}')")
         silent.freeze()
+        assert one.peers() == other.peers() == {silent.name}
         with dropping(both_ways(one.address, [other.address]), verdict="reject with tcp reset"):
-            one.eval(f"erlang:disconnect_node('{other.name}')")
-            wait_until(lambda: one.peers() | other.peers() == {silent.name}, 30, "global to eject both")
             assert refusals(run(nodes, driver_config={"timeout": 4})) == {other.name: "no_path"}
 
 
