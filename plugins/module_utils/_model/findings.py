@@ -64,6 +64,7 @@ class Code(StrEnum):
     PREPARATION = "preparation"
 
     # The cluster as a whole.
+    APART = "apart"
     CLUSTER_FAULT = "cluster_fault"
     CLUSTER_RISK = "cluster_risk"
     FORMER_MEMBERS = "former_members"

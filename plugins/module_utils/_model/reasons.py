@@ -117,6 +117,43 @@ class Role(StrEnum):
     REPLICA = "replica"
 
 
+class NodeState(StrEnum):
+    """The state of one node in one word. Every output uses these words.
+
+    ``member``: runs, responds, and is a full member with all its links.
+    ``joining``: on its way in: not ready and still within its time to start, or in the member list and catching up.
+    ``apart``: runs, but is outside the cluster or lacks links.
+    ``unreachable``: gives no answer, but may be running, for example because the members are still linked to it.
+    ``down``: listed, not terminating, not in maintenance, and not running as far as the run can tell.
+    ``unusable``: answers, but cannot be used, as with a wrong cookie.
+    ``maintenance``: in maintenance, and not a working member that the source lists.
+    ``leaving``: terminating, or a member that the source no longer lists.
+    ``removed``: pruned by this run.
+    ``guest``: a running member that no run has seen listed.
+    ``kept``: an unlisted member that the policy protects, or that is outside its scope.
+    ``unknown``: not queried yet.
+    """
+
+    MEMBER = "member"
+    JOINING = "joining"
+    APART = "apart"
+    UNREACHABLE = "unreachable"
+    DOWN = "down"
+    UNUSABLE = "unusable"
+    MAINTENANCE = "maintenance"
+    LEAVING = "leaving"
+    REMOVED = "removed"
+    GUEST = "guest"
+    KEPT = "kept"
+    UNKNOWN = "unknown"
+
+
+GOOD_STATES = (NodeState.MEMBER, NodeState.KEPT, NodeState.REMOVED)
+"""The states of nodes that have no problem."""
+FAULTY_STATES = (NodeState.APART, NodeState.UNREACHABLE, NodeState.DOWN, NodeState.UNUSABLE)
+"""The states of nodes with which a cluster is never whole."""
+
+
 class Verdict(StrEnum):
     """A topology's health in one word. If several verdicts apply, the one defined first is reported."""
 

@@ -63,6 +63,41 @@ class FindingResult(TypedDict):
     message: str
 
 
+class NodeProblem(TypedDict):
+    """The finding that explains a node's state."""
+
+    code: str
+    message: str
+
+
+class NodeResult(TypedDict):
+    """One entry of the result key ``nodes``.
+
+    ``host``, ``pod``: the user's inventory host and the pod. The controller adds a host that the source does not name.
+    ``listed``, ``member``: whether the source lists the node, and whether it is in the cluster. None if not known.
+    ``state``: a ``NodeState``. ``since``: when it began, if the stored state knows.
+    ``action``: what the run did or would do: connect, prune or None.
+    """
+
+    name: str
+    address: str | None
+    host: str | None
+    pod: str | None
+    listed: bool | None
+    member: bool | None
+    state: str
+    since: str | None
+    action: str | None
+    problem: NodeProblem | None
+
+
+class NodeTimes(NamedTuple):
+    """When each node became a working member, or ceased to be one. A node is in one of the two at most."""
+
+    joined: Mapping[str, str] = frozendict()
+    lost: Mapping[str, str] = frozendict()
+
+
 class PlannedAction(TypedDict):
     action: str
     operation: str | None
@@ -225,6 +260,7 @@ class Diff(TypedDict):
 class CommonModuleResultKeys(TypedDict):
     """The result keys that ``membership`` and ``membership_info`` have in common."""
 
+    nodes: list[NodeResult]
     time: str
     verdict: str | None
     verdict_reasons: list[str]

@@ -12,7 +12,8 @@ from .._drivers.base import Driver
 from .._io.run_context import RunMode
 from .._model.errors import ClusterError, RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
-from .._model.nodes import READY
+from .._model.nodes import READY, Discovery
+from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.reasons import Reason
 from .._results.module_results import ok_to_stop_to_result
@@ -163,7 +164,11 @@ class Reconciler:
         self.driver.start_run()
         self._announcer.start_run()
         self.record.describe_overdue = self._announcer.describe_overdue
+        self.record.find_in_maintenance = self._find_in_maintenance
         self._executor.harm.start_run()
+
+    def _find_in_maintenance(self, discovery: Discovery, observation: Observation) -> frozenset[str]:
+        return frozenset(self._state.maintenance.unexpired_records(observation.member_table, discovery.nodes))
 
     async def _run_rounds(self, mode: RunMode, max_rounds: int, changed: asyncio.Event | None) -> WorkLeft:
         left = WorkLeft(joins_first=mode is RunMode.APPLY)

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the results of the modules ``membership`` and ``membership_info`` from the record of a run."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import cast
 
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
@@ -33,6 +33,7 @@ from .findings import (
     refusal_causes,
 )
 from .identities import identify_changed_nodes
+from .node_results import nodes_to_result
 from .record import MAX_ENTRIES, RunRecord, step_to_result
 lazy from .._model.machines import Identity
 lazy from .._rules.stopping import StopDecision
@@ -69,7 +70,7 @@ def info_result(record: RunRecord) -> InfoResult:
     ]
     return {
         "changed": False,
-        **_build_common_result(record, plan),
+        **_build_common_result(record, plan, record.attribute_actions(record.plan_without_impossible_connects)),
         "plan": actions,
         "changes": record.extras.past_changes,
         "history": record.extras.history,
@@ -86,7 +87,7 @@ def membership_result(record: RunRecord) -> MembershipResult:
     nodes = (record.discovery or _NOT_QUERIED).nodes
     return {
         "changed": bool(actions.connects or actions.prunes or record.changes.is_partial),
-        **_build_common_result(record, plan),
+        **_build_common_result(record, plan, record.attribute_actions(record.predicted)),
         "connected": [_link_to_dict(action) for action in actions.connects],
         "pruned": [_link_to_dict(action) for action in actions.prunes],
         "steps": _planned_steps(record.predicted) if record.predicted else list(record.changes.steps),
@@ -115,9 +116,10 @@ def _verdict_change_events(record: RunRecord) -> Iterator[RunEvent]:
         yield changed
 
 
-def _build_common_result(record: RunRecord, plan: Plan) -> CommonModuleResultKeys:
+def _build_common_result(record: RunRecord, plan: Plan, actions: Mapping[str, str]) -> CommonModuleResultKeys:
     discovery = record.discovery or _NOT_QUERIED
     return {
+        "nodes": nodes_to_result(record, actions),
         "time": utc_now(),
         "verdict": record.verdict,
         "verdict_reasons": list(record.applicable_verdicts),

@@ -5,8 +5,9 @@
 
 import logging
 from collections import deque
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
+from operator import is_
 from typing import NamedTuple, NoReturn
 
 from .._model.errors import RoundAborted
@@ -19,6 +20,7 @@ from .._model.outcomes import Done, Failed, Outcome, Pending, was_performed
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Operation, Reason, Verdict
 from .._model.results import (
+    NodeTimes,
     OkToStop,
     PastChange,
     PastEvent,
@@ -41,6 +43,7 @@ from .findings import (
     unreachable_findings,
 )
 from .islands import Islands, find_islands
+from .nodes import NodeRecord, attribute_actions, build_records
 from .phases import Phases
 from .roster import Sighting
 from .verdict import find_verdicts
@@ -97,6 +100,7 @@ class ResultExtras:
     unknown_names: list[str] = field(default_factory=list)
     past_changes: Sequence[PastChange] = ()
     history: Sequence[PastEvent] = ()
+    node_times: NodeTimes = field(default_factory=NodeTimes)
     waiting_events: int = 0
     ok_to_stop: dict[str, OkToStop] = field(default_factory=dict)
 
@@ -159,6 +163,10 @@ class RunRecord:
         self.stored_events: list[StoredEvent] = []
         self.describe_overdue: Callable[[Sighting], Mapping[str, str]] = lambda _seen: {}
         self.overdue: Mapping[str, str] = {}
+        self.find_in_maintenance: Callable[[Discovery, Observation], Set[str]] = lambda *_seen: frozenset()
+        self.nodes_before: Mapping[str, NodeRecord] | None = None
+        self._islands_before: Islands = ()
+        self._nodes: tuple[Sequence[object], Mapping[str, NodeRecord]] = (None, None, None), {}
         self.verdict_before = earlier.verdict
         self._findings: dict[Finding, None] = {}
         self._is_unreachable_node_fatal = False
@@ -168,6 +176,27 @@ class RunRecord:
     def whole_list(self) -> Discovery | None:
         """The discovery as the state has it, with the addresses of other applications."""
         return self._whole_list or self.discovery
+
+    @property
+    def nodes(self) -> Mapping[str, NodeRecord]:
+        """The record of each node, from the latest discovery, observation and plan."""
+        readings = self.discovery, self.observation, self.plan
+        if self.discovery and not all(map(is_, readings, self._nodes[0])):
+            away = self.find_in_maintenance(self.discovery, self.observation)
+            self._nodes = readings, build_records(self.discovery, self.observation, self.plan, self.overdue, away)
+        return self._nodes[1]
+
+    def attribute_actions(self, steps: Plan | None = None) -> dict[str, str]:
+        """Return ``connect`` or ``prune`` for each node that the steps change. The default is the run's own steps."""
+        if steps:
+            return attribute_actions(steps.actions, self.nodes, self.islands)
+        made = (*self.changes.connected, *self.events.rejoins.values(), *self.changes.pruned)
+        return attribute_actions(made, self.nodes_before or {}, self._islands_before)
+
+    @property
+    def step_findings(self) -> list[Finding]:
+        """The findings about the steps that failed or did not finish, oldest first."""
+        return [one for one in self._findings if one.action]
 
     def record_plan(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
         self._whole_list = discovery if observation.other_applications else None
@@ -182,6 +211,8 @@ class RunRecord:
             self.plan = replace(plan, blockers=(*plan.blockers, *self.overdue.values()))
         if self.before is None:
             self.before = self.draw_diagram(observation)
+        if self.nodes_before is None:
+            self.nodes_before, self._islands_before = self.nodes, self.islands
         if self.verdict_before is None:
             self.verdict_before = self.verdict
         if self._on_observation:

@@ -81,7 +81,7 @@ def _read_table(roster: Roster, table: MemberTable, seen: Sighting) -> Roster:
         # A driver names a member differently once the source omits it.
         is_listed = entry.state == RUNS and entry.name in seen.discovery.names
         name = entry.name if is_listed else names_by_id.get(entry.id, entry.name)
-        is_down = _is_reported_down(entry, table, seen.observation)
+        is_down = is_reported_down(entry, table, seen.observation)
         # Redis keeps the entry of a member that was emptied, and has left the roster.
         is_leftover = bool(roster) and entry.state != RUNS and (is_down or entry.name not in seen.discovery.names)
         is_member = entry.id in names_by_id or not (entry.state == UNSTARTED or entry.awaits_vote or is_leftover)
@@ -96,7 +96,7 @@ def _read_table(roster: Roster, table: MemberTable, seen: Sighting) -> Roster:
     return found
 
 
-def _is_reported_down(entry: MemberEntry, table: MemberTable, observation: Observation) -> bool:
+def is_reported_down(entry: MemberEntry, table: MemberTable, observation: Observation) -> bool:
     """Return True if the other members miss this one, or its own host reports that the server is not running.
 
     A driver may need more proof before it calls a member dead. With Khepri, no peer misses a stopped broker whose

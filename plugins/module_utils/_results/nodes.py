@@ -1,0 +1,250 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Builds one record for each node that is listed or is a member. No plan depends on the records.
+
+The verdict, the result keys about nodes, the diff and the reports are all views of these records.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence, Set
+from dataclasses import replace
+from typing import NamedTuple
+
+from .._model.findings import NO_ANSWER_CODES, Code, Finding
+from .._model.graph import find_connected_groups, vertex_cover
+from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
+from .._model.names import abbreviate_names
+from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Discovery, Node
+from .._model.observation import Observation, Unreachable, View
+from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
+from .._model.reasons import FAULTY_STATES, NodeState, Reason
+from .islands import Islands, links_to_report
+from .roster import is_reported_down
+
+_STOPPED = (Code.NOT_RUNNING, Code.PORT_CLOSED)
+"""The failures with which the node's own host shows that the node is not running."""
+_MAY_RUN = (Code.UNRESPONSIVE, Code.PORT_FORWARD_FAILED)
+"""The failures that come from a process which hangs, or from the way to the node."""
+_KEPT = (Reason.PROTECTED, Reason.OUT_OF_SCOPE)
+_NOT_READ = Finding("the run ended before it had read the cluster", Code.NOT_QUERIED)
+_REPORTED_DOWN = Finding("the members report that it is down", Code.UNREACHABLE)
+
+type _Judgement = tuple[NodeState, Finding | None]
+
+
+class NodeRecord(NamedTuple):
+    """What a run knows about one node. ``NodeResult`` describes the public fields.
+
+    ``source``: the node's entry in the source.
+    ``step``: the plan's first decision about the node.
+    ``failure``: why the node could not be queried.
+    """
+
+    name: str
+    state: NodeState
+    listed: bool | None
+    member: bool | None
+    problem: Finding | None = None
+    source: Node | None = None
+    step: Action | None = None
+    failure: Unreachable | None = None
+
+    @property
+    def is_ready(self) -> bool:
+        return self.source is not None and self.source.state == READY
+
+    @property
+    def is_faulty(self) -> bool:
+        """Whether the node keeps the cluster from being whole, even if no step is planned for it."""
+        is_away = self.state in (NodeState.MAINTENANCE, NodeState.UNKNOWN)
+        return self.state in FAULTY_STATES or (is_away and self.is_ready)
+
+
+def build_records(
+    discovery: Discovery,
+    observation: Observation,
+    plan: Plan | None,
+    overdue: Mapping[str, str] = frozendict(),
+    in_maintenance: Set[str] = frozenset(),
+) -> dict[str, NodeRecord]:
+    """Return the records by name, sorted.
+
+    :param plan: the steps that are still outstanding, or None if no plan was made.
+    :param overdue: a message for each node that is not ready, and may no longer count as starting.
+    """
+    cluster = _Cluster(discovery, observation, plan if plan and discovery.status != FAILED else Plan(), overdue)
+    records = {}
+    for name in sorted(cluster.names):
+        source = cluster.sources.get(name)
+        listed = True if source else False if discovery.status == COMPLETE else None
+        state, problem = cluster.judge(name, listed)
+        if name in in_maintenance and state not in (NodeState.MEMBER, NodeState.KEPT):
+            state, problem = NodeState.MAINTENANCE, Finding("the node is in maintenance", Reason.MAINTENANCE)
+        member = name in cluster.members if observation.peer_lists else None
+        problem = problem and replace(problem, nodes=(name,))
+        step, failure = cluster.steps.get(name), observation.unreachable.get(name)
+        records[name] = NodeRecord(name, state, listed, member, problem, source, step, failure)
+    return records
+
+
+class _Cluster:
+    """The facts that the records of all nodes share.
+
+    ``members``: the names in the member table or, in a mesh, the island with the most nodes that runs connect.
+    """
+
+    def __init__(self, discovery: Discovery, observation: Observation, plan: Plan, overdue: Mapping[str, str]) -> None:
+        self._observation, self._table, self._overdue = observation, observation.member_table, overdue
+        self.sources = {node.name: node for node in discovery.nodes}
+        self.steps = {one.node: one for one in reversed(plan.actions)}
+        self.names = discovery.names.union(self.steps, self._table.by_name if self._table else ())
+        if discovery.status == FAILED:
+            self.names = self.names.union(observation.members, observation.unreachable)
+        views = observation.views
+        left_alone = (name for name, step in self.steps.items() if step.kind == KEEP)
+        self._peers = (discovery.names or self.names).intersection(views).difference(left_alone)
+        self._lacking: Mapping[str, Set[str]] = {}
+        if self._table:
+            self.members = frozenset(self._table.by_name)
+        elif observation.is_full_mesh and views:
+            self.members = observation.members
+        else:
+            islands = find_connected_groups(links_to_report(observation), plan.managed or self.names)
+            island = frozenset(max(islands, key=lambda one: len(self._peers.intersection(one)), default=()))
+            outside_scope = self.names - plan.managed if plan.managed else frozenset()
+            self.members = island.union(*(views[name].connected_peers & outside_scope for name in island & views.keys()))
+            self._lacking = _blame_missing_links(self._peers & island, observation)
+        silent = sum(one.code in NO_ANSWER_CODES and not _has_stopped(one) for one in observation.unreachable.values())
+        self._may_be_cut_off = silent > len(observation.peer_lists)  # on the small side of a partition
+
+    def judge(self, name: str, listed: bool | None) -> _Judgement:
+        source, step, view = self.sources.get(name), self.steps.get(name), self._observation.views.get(name)
+        entry = self._table.by_name.get(name) if self._table else None
+        if (source and source.state == TERMINATING) or (view and view.stopping):
+            return NodeState.LEAVING, Finding("the node is shutting down", Reason.TERMINATING)
+        if step and step.reason == Reason.GUEST:
+            return NodeState.GUEST, Finding(step.detail, Code.GUESTS)
+        if (step and step.reason in _KEPT) or (listed is False and not step):
+            if entry and entry.voter and entry.state != RUNS:
+                return NodeState.UNREACHABLE, self._observation.unreachable.get(name, _REPORTED_DOWN)
+            return NodeState.KEPT, None
+        if listed is False and step:
+            return NodeState.LEAVING, _explain_step(step)
+        state, problem = self._judge_wanted_node(name)
+        if state == NodeState.DOWN and not listed:
+            return NodeState.UNREACHABLE, problem
+        if state == NodeState.MEMBER or not (source and source.state == NOT_READY):
+            return state, problem
+        if name in self._overdue:
+            outsider = Finding(self._overdue[name], Code.CLUSTER_FAULT)
+            return (NodeState.APART, outsider) if state in (NodeState.APART, NodeState.JOINING) else (state, problem)
+        # A node that is not ready may be starting, unless it has a vote, or has gone silent with its links still up.
+        why = self._observation.unreachable.get(name)
+        is_lost = state == NodeState.UNREACHABLE and name in self.members and not (entry or (why and _has_stopped(why)))
+        is_voter = entry is not None and entry.voter and entry.state != UNSTARTED
+        if is_lost or is_voter or state == NodeState.UNKNOWN:
+            return state, problem
+        return NodeState.JOINING, why or (_explain_step(step) if step else problem)
+
+    def _judge_wanted_node(self, name: str) -> _Judgement:
+        observation, step = self._observation, self.steps.get(name)
+        why = observation.unreachable.get(name)
+        entry = self._table.by_name.get(name) if self._table else None
+        if (why and why.code == Code.NOT_QUERIED) or not (why or observation.peer_lists):
+            return NodeState.UNKNOWN, why or _NOT_READ
+        if why and why.code not in NO_ANSWER_CODES:
+            return NodeState.UNUSABLE, why
+        if self._table and name in self._table.foreign_nodes:
+            return NodeState.UNUSABLE, self._table.foreign_nodes[name]
+        is_missed = entry.state != RUNS if entry else name in observation.down and name not in self.members
+        if why or (is_missed and name not in observation.peer_lists):
+            state = NodeState.DOWN if self._is_down(name, why) else NodeState.UNREACHABLE
+            awaits_start = step and step.reason == Reason.AWAITING_START
+            return state, _explain_step(step) if step and awaits_start else why or _REPORTED_DOWN
+        if fault := self._describe_fault(name):
+            is_refused = step and step.kind == REFUSE and step.refused == CONNECT
+            return NodeState.APART, _explain_step(step) if step and is_refused else Finding(fault, Code.APART)
+        if entry and step and CONNECT in (step.kind, step.refused):
+            return NodeState.JOINING, _explain_step(step)
+        if entry and entry.awaits_vote:
+            return NodeState.JOINING, Finding("it has not been promoted yet", Code.STEP_PENDING)
+        return NodeState.MEMBER, None
+
+    def _is_down(self, name: str, why: Unreachable | None) -> bool:
+        """Return True if nothing shows that a node which gave no answer is running, or may be."""
+        table = self._table
+        entry = table.by_name.get(name) if table else None
+        if why and (why.silent or (why.code in _MAY_RUN and not why.is_down)):
+            return False
+        if table and entry:
+            if entry.state in (DEAD, UNSTARTED) or is_reported_down(entry, table, self._observation):
+                return True
+            could_confirm = entry.state == SILENT and table.can_commit_changes and not entry.is_unconfirmed
+            if entry.state == RUNS or could_confirm:
+                return False
+        elif not table and name in self._observation.responding_or_linked_nodes:
+            return False
+        return not why or _has_stopped(why) or not self._may_be_cut_off
+
+    def _describe_fault(self, name: str) -> str:
+        """Return what separates a running node from the cluster, if anything does."""
+        if name not in self.members:
+            return "it runs, but is not in the member list" if self._table else "it runs, but has no link to the cluster"
+        if self._table:
+            entry = self._table.by_name[name]
+            return entry.peer_problem or ("" if entry.state == RUNS else "it runs, but is cut off from the members")
+        if name in self._lacking:
+            return f"it has no link to {abbreviate_names(self._lacking[name])}"
+        if name in self._peers or self._observation.is_full_mesh:
+            return ""
+        return describe_missing_links(name, self._peers & self.members - self._lacking.keys(), self._observation.views)
+
+
+def _has_stopped(why: Unreachable) -> bool:
+    return why.code in _STOPPED or why.refused
+
+
+def _explain_step(step: Action) -> Finding:
+    finding = step.finding or Finding(step.detail or step.reason.value, step.reason)
+    return replace(finding, action=step.refused)
+
+
+def _blame_missing_links(names: frozenset[str], observation: Observation) -> Mapping[str, Set[str]]:
+    """Return the missing links of a few nodes, without which the others are all linked to each other."""
+    missing: dict[str, set[str]] = {}
+    for name in names:
+        for peer in names - observation.views[name].connected_peers - {name}:
+            missing.setdefault(name, set()).add(peer)
+            missing.setdefault(peer, set()).add(name)
+    return {name: missing[name] for name in vertex_cover(missing, observation.uptimes)}
+
+
+def describe_missing_links(name: str, peers: Set[str], views: Mapping[str, View]) -> str:
+    """Return a message about the responding peers to which a node has no link, or an empty string."""
+    unlinked = [
+        peer
+        for peer in peers - {name}
+        if name not in views[peer].connected_peers or (name in views and peer not in views[name].connected_peers)
+    ]
+    return f"it has no link to {abbreviate_names(unlinked)}" if unlinked else ""
+
+
+def attribute_actions(actions: Sequence[Action], before: Mapping[str, NodeRecord], islands: Islands) -> dict[str, str]:
+    """Return ``connect`` or ``prune`` for each node that these steps change.
+
+    A link changes the end that was apart, and with it the rest of that node's island.
+
+    :param before: the records before the steps. ``islands`` are of the same observation.
+    """
+
+    def select(names: Iterable[str | None], state: NodeState) -> set[str]:
+        return {name for name in names if name in before and before[name].state == state}
+
+    links = [one for one in actions if one.kind == CONNECT]
+    apart, members = select(before, NodeState.APART), select(before, NodeState.MEMBER)
+    joined = apart.intersection(one.observer for one in links)
+    joined.update(one.node for one in links if not (one.node in members and one.observer in apart))
+    for island in islands:
+        if members.isdisjoint(island) and not joined.isdisjoint(island):
+            joined |= apart.intersection(island)
+    return {**{one.node: PRUNE for one in actions if one.kind == PRUNE}, **dict.fromkeys(joined, CONNECT)}
