@@ -6,11 +6,16 @@
 Code reads a finding's fields, never its message. The codes are public, and troubleshooting.rst has an entry for each.
 """
 
-from dataclasses import dataclass, fields
+from collections.abc import Mapping
+from dataclasses import dataclass, field, fields, replace
 from enum import StrEnum
 from typing import Any, Self
 
 from .reasons import Reason
+lazy from .messages.catalogue import find_template
+lazy from .messages.renderer import PLAIN
+
+type Fact = str | float | bool | tuple[str, ...] | None
 
 
 class Code(StrEnum):
@@ -150,6 +155,8 @@ class Finding:
     ``observer``: the member that saw the problem, or that made the step. None means the host that runs the module.
     ``action``, ``operation``: the step that was refused or did not finish, if any.
     ``is_fatal``: the run fails with this finding, so the error message has it and no warning repeats it.
+    ``template``, ``facts``: the key of the message in ``messages/catalogue.py``, and the values that it shows. Such a
+    finding comes from ``from_template``. Its ``remedy`` has only the advice that is added to the template's.
     """
 
     cause: str
@@ -161,6 +168,21 @@ class Finding:
     action: str | None = None
     operation: str | None = None
     is_fatal: bool = False
+    template: str = field(default="", kw_only=True)
+    facts: Mapping[str, Fact] = field(default=frozendict(), kw_only=True)
+
+    @classmethod
+    def from_template(cls, template: str, /, **values: Any) -> Self:
+        """Create the finding that a template describes. A value that is not a field of the class is a fact."""
+        own = {name: values.pop(name) for name in cls.__dataclass_fields__.keys() & values.keys()}
+        own = {"cause": "", "code": find_template(template).code, **own}
+        found = cls(**own, template=template, facts=frozendict(values))
+        return replace(found, cause=PLAIN.cause(found))
+
+    def with_facts(self, **facts: Fact) -> Self:
+        """Return a copy of a finding that has a template, with further facts."""
+        found = replace(self, facts=frozendict({**self.facts, **facts}))
+        return replace(found, cause=PLAIN.cause(found))
 
     @classmethod
     def from_finding(cls, finding: Finding, **changes: Any) -> Self:
@@ -174,6 +196,8 @@ class Finding:
     @property
     def reason(self) -> str:
         """The evidence, the cause and the remedy as one text, to which a renderer adds the subject."""
+        if self.template:
+            return _join_clauses(PLAIN.cause(self), PLAIN.remedy(self))
         if len(self.evidence) > 1:
             return _join_clauses(f"{self.cause_or_summary} (for example, {self.evidence[0]})", self.remedy)
         return _join_clauses(*self.evidence, self.cause, self.remedy)

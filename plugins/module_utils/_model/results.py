@@ -61,6 +61,9 @@ class FindingResult(TypedDict):
     remedy: str
     fatal: bool
     message: str
+    template: str
+    facts: dict[str, object]
+    next_step: dict[str, object] | None
 
 
 class NodeProblem(TypedDict):

@@ -200,11 +200,7 @@ def _refuse_if_absence_unproven(
 ) -> Action | None:
     """Return a refusal if pruning is off or the source does not prove that the member is gone."""
     if not policy.prune:
-        return _refuse_prune(
-            name,
-            Reason.PRUNE_OFF,
-            "pruning is turned off, so a person must approve the removal by name (converge_remove)",
-        )
+        return refuse_prune_for(name, Refusal.from_template("planner.prune_off"))
     if not discovery.authoritative and not policy.prune_unauthoritative:
         return _refuse_prune(
             name,

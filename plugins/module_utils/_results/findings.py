@@ -16,6 +16,8 @@ from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import FindingResult, OverrideResult, RefusalCause
 from .operations import verb_for_action
+lazy from .._model.messages.catalogue import find_template
+lazy from .._model.messages.renderer import PLAIN, Renderer
 lazy from .._model.observation import Observation  # a discovery needs neither of these
 lazy from .._planner.obstacles import Override
 
@@ -27,10 +29,12 @@ def group_findings(findings: Iterable[Finding]) -> list[Finding]:
     """Merge the findings that differ only in their nodes and evidence, in the order of their first occurrence."""
     groups: dict[Finding, list[Finding]] = {}
     for one in findings:
-        groups.setdefault(Finding.from_finding(one, nodes=(), evidence=()), []).append(one)
+        cause = "" if one.template else one.cause  # a template's cause may show the nodes and the evidence
+        groups.setdefault(Finding.from_finding(one, cause=cause, nodes=(), evidence=()), []).append(one)
     return [
         replace(
             shared,
+            cause=group[0].cause,
             nodes=natural_sorted({node for one in group for node in one.nodes}),
             evidence=tuple(dict.fromkeys(text for one in group for text in one.evidence)),
         )
@@ -115,8 +119,10 @@ def is_repeated_by_refusal(finding: Finding, refused_as_foreign: set[str]) -> bo
     return finding.code in OUTSIDE_CODES and not finding.action and refused_as_foreign.issuperset(finding.nodes)
 
 
-def describe_finding(finding: Finding) -> str:
-    """Return the message of a finding: its subject, then its evidence, cause and remedy."""
+def describe_finding(finding: Finding, renderer: Renderer | None = None) -> str:
+    """Return the message of a finding. Without a template, that is its subject, evidence, cause and remedy."""
+    if finding.template:
+        return (renderer or PLAIN).message(finding)
     subject = _describe_step(finding, finding.action) if finding.action else _describe_subject(finding)
     return f"{subject}: {finding.reason}" if subject else finding.reason
 
@@ -148,7 +154,12 @@ def _describe_step(finding: Finding, action: str) -> str:
     return f"{finding.observer} could not {verb} {names}"
 
 
-def finding_to_result(finding: Finding) -> FindingResult:
+def finding_to_result(finding: Finding, renderer: Renderer | None = None) -> FindingResult:
+    cause, remedy, facts, step = finding.cause, finding.remedy, {}, None
+    if finding.template:
+        renderer = renderer or PLAIN
+        cause, remedy, step = renderer.cause(finding), renderer.remedy(finding), renderer.next_step(finding)
+        facts = {**finding.facts, "advice": finding.remedy} if finding.remedy else dict(finding.facts)
     return {
         "code": finding.code.value,
         "nodes": list(finding.nodes),
@@ -156,18 +167,25 @@ def finding_to_result(finding: Finding) -> FindingResult:
         "action": finding.action,
         "operation": finding.operation,
         "evidence": list(finding.evidence),
-        "cause": finding.cause,
-        "remedy": finding.remedy,
+        "cause": cause,
+        "remedy": remedy,
         "fatal": finding.is_fatal,
-        "message": describe_finding(finding),
+        "message": describe_finding(finding, renderer),
+        "template": finding.template,
+        "facts": _to_plain(facts),
+        "next_step": _to_plain({"kind": type(step).__name__.lower(), **step._asdict()}) if step else None,
     }
+
+
+def _to_plain(values: Mapping[str, object]) -> dict[str, object]:
+    return dict(json.loads(json.dumps(values, default=dict)))
 
 
 def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
     """Read the result key ``findings``. An entry whose code is unknown, for example after masking, is skipped."""
     for one in entries:
         if one["code"] in _CODES:
-            yield Finding(
+            found = Finding(
                 one["cause"],
                 _CODES[one["code"]],
                 one["remedy"],
@@ -178,6 +196,17 @@ def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
                 one["operation"],
                 one["fatal"],
             )
+            yield _with_template(found, one["template"], one["facts"]) if one.get("template") else found
+
+
+def _with_template(finding: Finding, template: str, values: Mapping[str, Any]) -> Finding:
+    """Restore a finding's template and facts. If masking has changed the template's key, the sentences are used."""
+    try:
+        find_template(template)
+    except KeyError:
+        return finding
+    facts = {key: tuple(one) if isinstance(one, list) else one for key, one in values.items() if key != "advice"}
+    return replace(finding, remedy=values.get("advice", ""), template=template, facts=frozendict(facts))
 
 
 def format_warnings(topology: str, findings: Sequence[Finding]) -> list[str]:

@@ -112,7 +112,9 @@ class _Cluster:
             islands = find_connected_groups(links_to_report(observation), plan.managed or self.names)
             island = frozenset(max(islands, key=lambda one: len(self._peers.intersection(one)), default=()))
             outside_scope = self.names - plan.managed if plan.managed else frozenset()
-            self.members = island.union(*(views[name].connected_peers & outside_scope for name in island & views.keys()))
+            self.members = island.union(
+                *(views[name].connected_peers & outside_scope for name in island & views.keys())
+            )
             self._lacking = _blame_missing_links(self._peers & island, observation)
         silent = sum(one.code in NO_ANSWER_CODES and not _has_stopped(one) for one in observation.unreachable.values())
         self._may_be_cut_off = silent > len(observation.peer_lists)  # on the small side of a partition
@@ -189,7 +191,9 @@ class _Cluster:
     def _describe_fault(self, name: str) -> str:
         """Return what separates a running node from the cluster, if anything does."""
         if name not in self.members:
-            return "it runs, but is not in the member list" if self._table else "it runs, but has no link to the cluster"
+            return (
+                "it runs, but is not in the member list" if self._table else "it runs, but has no link to the cluster"
+            )
         if self._table:
             entry = self._table.by_name[name]
             return entry.peer_problem or ("" if entry.state == RUNS else "it runs, but is cut off from the members")

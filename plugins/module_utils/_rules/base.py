@@ -219,7 +219,8 @@ def refuse_connect(node: str, reason: Reason, detail: str) -> Action:
 
 
 def refuse_connect_for(node: str, refusal: Refusal) -> Action:
-    return Action(REFUSE, node, refusal.code, refused=CONNECT, detail=refusal.cause, doubted=refusal.doubted)
+    detail, finding = (refusal.reason, refusal) if refusal.template else (refusal.cause, None)
+    return Action(REFUSE, node, refusal.code, refused=CONNECT, detail=detail, finding=finding, doubted=refusal.doubted)
 
 
 def refuse_prune_for(node: str, refusal: Refusal) -> Action:

@@ -15,6 +15,8 @@ def coercer(declared: Any) -> Callable[[Any], Any]:
     A missing or unusable value becomes None if the type is optional, and otherwise empty, 0 or False.
     """
     origin, arguments = get_origin(declared), get_args(declared)
+    if declared is object:
+        return lambda value: value
     if declared is str:
         return lambda value: "" if value is None else str(value)
     if declared in (bool, int, float):

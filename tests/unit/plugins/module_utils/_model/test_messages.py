@@ -1,0 +1,65 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""messages.txt shows every template's message. To rewrite it, run this file's tests with UPDATE_SNAPSHOTS=1."""
+
+import json
+import os
+import re
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Finding
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.messages.catalogue import AREAS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.messages.renderer import Renderer
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.findings import (
+    finding_to_result,
+    findings_in_result,
+)
+
+SNAPSHOTS = Path(__file__).with_name("messages.txt")
+TEMPLATES = {f"{area}.{name}": one for area, load in AREAS.items() for name, one in load().items()}
+NOW = 1_799_547_900.0  # 2027-01-10 02:25 UTC
+REPORT = Renderer(lambda name: name.partition("@")[2] or name, now=NOW)
+EXAMPLES: dict[str, dict[str, Any]] = {
+    "planner": {},
+}
+"""An example of each fact, by area. A fact that only chooses a part of a text needs none."""
+
+
+def build_example(key: str, nodes: tuple[str, ...], has_options: bool) -> Finding:
+    """Return a template's finding, with or without the facts that are optional."""
+    text, known = repr(TEMPLATES[key]), {"observer": "chat@web1", **EXAMPLES[key.partition(".")[0]]}
+    optional = set(re.findall(r"\{(\w+):[?!]", text)) - {"nodes"}
+    needed = {*re.findall(r"\{(\w+)[:}]", text), *re.findall(r"\b(?:on|until)='(\w+)'", text)} - {"nodes"} - optional
+    facts = {name: known[name] for name in needed}
+    return Finding.from_template(
+        key, nodes=nodes, **facts, **{one: known.get(one, True) for one in optional if has_options}
+    )
+
+
+def test_snapshots_show_every_template() -> None:
+    entries = []
+    for key, template in TEMPLATES.items():
+        examples = (build_example(key, ("chat@web4",), False), build_example(key, ("chat@web3", "chat@web4"), True))
+        lines = dict.fromkeys(f"    {REPORT.message(one)}\n" for one in examples)
+        entries.append(f"{key} ({template.code})\n{''.join(lines)}")
+    if os.environ.get("UPDATE_SNAPSHOTS"):
+        SNAPSHOTS.write_text("\n".join(entries))
+    assert SNAPSHOTS.read_text() == "\n".join(entries)
+
+
+@pytest.mark.parametrize("key", TEMPLATES)
+def test_finding_survives_a_module_result(key: str) -> None:
+    finding = replace(build_example(key, ("chat@web4",), True), remedy="Also check {this}")
+    (read,) = findings_in_result(json.loads(json.dumps([finding_to_result(finding)])))
+    assert (read.facts, REPORT.message(read)) == (finding.facts, REPORT.message(finding))
+
+
+def test_finding_keeps_its_sentences_if_a_secret_is_part_of_its_template_key() -> None:
+    entry = finding_to_result(Finding.from_template("planner.prune_off", nodes=("chat@web4",)))
+    (read,) = findings_in_result(mask([entry], ["planner"]))
+    assert (read.template, read.cause, read.remedy) == ("", entry["cause"], entry["remedy"])
