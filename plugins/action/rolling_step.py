@@ -99,6 +99,7 @@ class ActionModule(ActionBase):
         self._plan = {**self._plan_steps(read[0], read[1]["nodes"]), "tests_connection": tests_connection}
         self._plan["always_restarts"] = tasks.has_unreported_restart and not selects_tags
         self._plan["reboot_task"] = tasks.reboot_task
+        self._plan["members_before"] = [one["name"] for one in read[0]["nodes"] if one["member"]]
         table = read[0]["table"]
         self._plan["before"] = table and {
             "tolerance": table["tolerance"],
@@ -196,7 +197,7 @@ class ActionModule(ActionBase):
             "changed", is_started and (self._plan["always_restarts"] or has_changed_since(visit["changes"]))
         )
         run_ids = {one["name"]: one["run_id"] for one in visit["begin"].get("members", ())}
-        return {"changed": visit["changed"], "run_ids": run_ids}
+        return {"changed": visit["changed"], "run_ids": run_ids, "members_before": self._plan["members_before"]}
 
     def _maintain(self, step: Result, shows_warnings: bool = True, **options: Any) -> Result:
         arguments = {

@@ -320,6 +320,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
         params["progress"].get("inventories", ()),
         params["progress"].get("reboot_task", ""),
         params["progress"].get("later", ()),
+        params["progress"].get("members_before", ()),
     )
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
     context = request.context._replace(skips_writes=request.check_mode)

@@ -6,6 +6,7 @@
 import asyncio
 
 from .._model.findings import Code, Finding, Refusal
+from .._model.names import abbreviate_names
 from .._model.plan import CONNECT
 from .._model.reasons import Reason
 from .._rules.base import describe_wait_for_silent_members
@@ -42,8 +43,9 @@ async def end_maintenance(session: Session, reconnector: Reconnector, poll: Clus
             away = [name for name in away if causes[name]] or away
             details = [f"{name}: {causes[name]}" if len(away) > 1 else causes[name] for name in away if causes[name]]
             obstacles += [Refusal(detail, Reason.CHANGING) for detail in details]
-        outcome.obstacles = obstacles
-        subject = f"{' and '.join(away)} {'are' if len(away) > 1 else 'is'} not back"
+        lacks = "back" if obstacles else "done"
+        outcome.obstacles = obstacles = obstacles or _refuse_if_members_are_lost(session, poll, members)
+        subject = f"{' and '.join(away)} {'are' if len(away) > 1 else 'is'} not {lacks}"
         table = poll.observation.member_table
         if obstacles and table and not table.can_commit_changes:
             subject = f"the whole cluster may be down, and {subject}"  # or only the controller is cut off
@@ -71,6 +73,19 @@ async def end_maintenance(session: Session, reconnector: Reconnector, poll: Clus
         poll, members = await session.read_again(members)
     restarts.warn_of_unconfirmed(members)
     _delete_records(session, poll, members)
+
+
+def _refuse_if_members_are_lost(session: Session, poll: ClusterPoll, members: Selection) -> list[Refusal]:
+    """Return an obstacle if the restart may have cost the cluster other members, as a forced new cluster does."""
+    before = set().union(*map(poll.find_members_before, members.names)) or session.request.members_before
+    lost = poll.find_lost(before).difference(members.names)
+    if not lost:
+        return []
+    advice = "Start each node that is down, and run selfheal.cluster.converge"
+    if session.driver.rules.keeps_table:
+        advice = f"Delete no node's data. Check whether the start options of {members.subject} create a new cluster"
+    fact = f"the cluster has lost {abbreviate_names(lost)}, which the source still lists"
+    return [Refusal(f"{fact}. {advice}", Reason.CHANGING)]
 
 
 def _delete_records(session: Session, poll: ClusterPoll, members: Selection) -> None:

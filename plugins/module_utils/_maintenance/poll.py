@@ -5,13 +5,14 @@
 
 import asyncio
 import math
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import NamedTuple
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_discovery
 from .._model.errors import RoundAborted
-from .._model.nodes import FAILED, NOT_READY, READY, Discovery, pod_of_node
+from .._model.graph import find_connected_groups
+from .._model.nodes import FAILED, NOT_READY, READY, TERMINATING, Discovery, pod_of_node
 from .._model.observation import Observation, without_other_applications
 from .._model.policy import Policy
 from .._model.readiness import ReplicationState
@@ -69,7 +70,30 @@ class ClusterPoll(NamedTuple):
         entry = table.by_name.get(name) if table else None
         node = next((node for node in self.discovery.nodes if node.name == name), None)
         listed = tuple(sorted(self.discovery.names))
-        return MaintenanceRecord(0.0, entry.id if entry else "", name=name, pod=pod_of_node(node), listed=listed)
+        # A renewed record still waits for the members that were lost under the first record.
+        not_members = tuple(sorted(self._find_not_members() - self.find_members_before(name)))
+        return MaintenanceRecord(
+            0.0, entry.id if entry else "", name=name, pod=pod_of_node(node), listed=listed, not_members=not_members
+        )
+
+    def find_members_before(self, name: str) -> set[str]:
+        """Return the listed nodes that were members when this member's maintenance began, if that is stored."""
+        record = self.records.get(name)
+        return {*(record.listed or ())} - {*record.not_members} if record and record.not_members is not None else set()
+
+    def find_lost(self, members: Iterable[str]) -> frozenset[str]:
+        """Return the listed nodes among these that are no longer members, and were not stopped on purpose."""
+        terminating = (node.name for node in self.discovery.nodes if node.state == TERMINATING)
+        stopping = (name for name, view in self.observation.views.items() if view.stopping)
+        return self._find_not_members().intersection(members).difference(terminating, stopping, self.records)
+
+    def _find_not_members(self) -> frozenset[str]:
+        """Return the listed nodes outside the member table, or outside the largest island of a mesh."""
+        listed, observation = self.discovery.names, self.observation
+        if observation.member_table:
+            return listed.difference(observation.member_table.by_name)
+        islands = find_connected_groups(observation.views, observation.members)
+        return listed.difference(max(islands, key=lambda one: len(listed.intersection(one)), default=()))
 
 
 class ClusterReader:

@@ -21,6 +21,7 @@ class MaintenanceRequest(NamedTuple):
     ``run_ids``: each member's process at that time, for a maintenance whose record has expired or cannot be stored.
     ``inventories``: the play's inventory sources, for the commands in messages.
     ``reboot_task``: a task of ``rolling`` that may reboot a machine, in words. ``later``: the later steps' members.
+    ``members_before``: the members before ``rolling`` began, for a maintenance that has no record.
     """
 
     node: str
@@ -44,3 +45,4 @@ class MaintenanceRequest(NamedTuple):
     inventories: Sequence[str] = ()
     reboot_task: str = ""
     later: Sequence[str] = ()
+    members_before: Sequence[str] = ()

@@ -23,7 +23,7 @@ from tests.harness.ansible.background import run_playbook
 from tests.harness.ansible.command import AS_MODULE, Ansible, Run, result_of
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.erlang.beam import COOKIE, Beam, beams, epmd, is_whole, join, running, write_cookie
-from tests.harness.etcd import Member, Members, etcds
+from tests.harness.etcd import Member, Members, etcds, hex_ids
 from tests.harness.loopback import loopback_addresses
 from tests.harness.rolling import column, etcd_numbers, etcd_writer, maintain_once, service_hosts
 from tests.harness.waiting import wait_until
@@ -124,6 +124,17 @@ def test_documented_rolling_play_waits_for_a_lagging_member_and_restarts_all_mem
         assert play.shows("PLAY RECAP", 120), play.output
         play.ends()
     assert (play.process.returncode, etcd.restarted) == (0, ["kv1", "kv2", "kv3"])
+
+
+@pytest.mark.long
+def test_last_member_that_forces_a_new_cluster_fails_the_run(ansible: Ansible) -> None:
+    with etcds(3, configure=avoid_elections) as members, ExitStack() as stack:
+        etcd = Etcd(ansible, members, stack)
+        members[0].variables = {"ETCD_FORCE_NEW_CLUSTER": "true"}
+        run = etcd.rolling("-e", "rolling_wait_timeout=12")
+        assert (etcd.restarted, hex_ids(members[0])) == (["kv2", "kv3", "kv1"], [members[0].id]), run.output
+        assert (run.code, outcomes(run.stdout)["kv1"] == "done") == (2, False), run.output
+        assert "has lost kv2, kv3" in run.text, run.output
 
 
 @pytest.mark.long

@@ -115,6 +115,7 @@ def test_state_of_release_2_is_read_and_written_back_whole():
         **json.loads(written),
         "never_read": False,
         "maintenance_ready": {},
+        "maintenance_not_members": {"app@127.216.0.1": None},
         "omissions": {"app@127.216.0.4": 1},
         "node_lists": [one[:5] for one in json.loads(written)["node_lists"]],  # without what ordered them
         "dropped_by": {"app@127.216.0.4": ["6a55115835f3"]},

@@ -94,6 +94,7 @@ def _encode_maintenance(records: Mapping[str, MaintenanceRecord], _document: Doc
         "maintenance": {name: one[:4] for name, one in records.items()},
         "maintenance_voters": [name for name, one in records.items() if one.voter],
         "maintenance_ready": {name: one.ready_before for name, one in records.items() if one.ready_before},
+        "maintenance_not_members": {name: one.not_members for name, one in records.items()},
         "maintenance_source": {name: [one.pod, one.listed] for name, one in records.items()},
         "maintenance_rolling": {name: one.rolling for name, one in records.items() if one.rolling},
         "maintenance_process": {name: [one.run_id, one.is_restart_due] for name, one in records.items()},
@@ -115,6 +116,7 @@ def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[s
         optional(TEXT),
         FLAG,
         COUNT,
+        optional(TEXTS),
     )
     sources, voters = stored.get("maintenance_source", {}), stored.get("maintenance_voters", ())
     rolling, processes = stored.get("maintenance_rolling", {}), stored.get("maintenance_process", {})
@@ -128,6 +130,7 @@ def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[s
                 rolling.get(name, ""),
                 *processes.get(name, (None, False)),
                 stored.get("maintenance_ready", {}).get(name, 0),
+                stored.get("maintenance_not_members", {}).get(name),
             ],
             document,
         )

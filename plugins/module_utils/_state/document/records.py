@@ -62,6 +62,7 @@ class MaintenanceRecord(NamedTuple):
     is no restart to wait for.
     ``is_restart_due``: whether earlier tasks may have scheduled a restart of that process.
     ``ready_before``: the number of nodes that the source called ready when the maintenance began.
+    ``not_members``: the nodes in ``listed`` that were not members then. It is None in the records of release 3.
     """
 
     until: float
@@ -76,6 +77,7 @@ class MaintenanceRecord(NamedTuple):
     run_id: str | None = None
     is_restart_due: bool = False
     ready_before: int = 0
+    not_members: tuple[str, ...] | None = None
 
 
 class PendingChange(NamedTuple):

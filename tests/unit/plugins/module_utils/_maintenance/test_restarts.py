@@ -176,10 +176,10 @@ def paused(scene):
 @pytest.mark.parametrize("has_record", [True, False])
 def test_pause_lets_only_the_member_in_maintenance_return(tmp_path, has_record):
     scene = paused(mesh_scene(tmp_path, Cluster(NAMES, transitive=False)))
-    if has_record:
-        scene.begin(A)
-    scene.cluster.isolate(A)
     scene.cluster.isolate(E)
+    if has_record:
+        scene.begin(A, force=True)
+    scene.cluster.isolate(A)
     assert codes(scene.end(A, run_ids={} if has_record else {A: None})) == []
     assert (scene.cluster.peers(A), scene.cluster.peers(E)) == ({B, C, D}, set())
 

@@ -136,7 +136,9 @@ EVERY_FIELD = State(
     paused_cluster=PausedCluster("app.cluster.yml of ops", "/ops/app.cluster.yml", "1f", "2e", "erlang", {"a@b": None}),
     files=["app.cluster.yml of ops"],
     users=[StateUser("app.cluster.yml of ops", "1f", "2e", ("staging",), True, True, False)],
-    maintenance={"a": MaintenanceRecord(2e9, "1", "alias", "holder", "a", "pod", ("a", "b"), True, "stopped")},
+    maintenance={
+        "a": MaintenanceRecord(2e9, "1", "alias", "holder", "a", "pod", ("a", "b"), True, "stopped", not_members=("b",))
+    },
     holds=[Hold("connect", ("d",), "add", "loss", 1e9, 2e9, 2, ("a", "b"))],
     baseline=Baseline(1e9, (StepKey("connect", "d"),), (("a", "b"),), {"a": "7"}, {"1": "a"}, True, False, True),
     began=1.0,
