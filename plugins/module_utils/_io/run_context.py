@@ -37,6 +37,7 @@ class RunContext(NamedTuple):
     ``schedule``: the name of the schedule that has started the run, outside AWX.
     ``is_trial``: whether the role ``schedule`` tries a project with this run.
     ``inventories``: the play's inventory sources.
+    ``command``: the start of a command line for the same project and state. Empty if no inventory has the topology.
     ``is_reported``: whether the playbook will print a report, which replaces most warnings.
     ``needs_lasting_state``: whether the task may change a cluster only with a state that outlives the AWX job.
     ``skips_writes``: whether updates change only this run's copy of the state, as in check mode.
@@ -52,6 +53,7 @@ class RunContext(NamedTuple):
     is_reported: bool = False
     needs_lasting_state: bool = False
     skips_writes: bool = False
+    command: str = ""
 
     def requiring_lasting_state(self) -> RunContext:
         """Require a lasting state in a user's own AWX job. The role ``schedule`` checks its jobs' state itself."""
@@ -65,7 +67,7 @@ class RunContext(NamedTuple):
 
 
 BY_HAND = RunContext()
-_OF_PLAY = ("inventories", "named_hosts", "is_reported", "needs_lasting_state")
+_OF_PLAY = ("inventories", "named_hosts", "is_reported", "needs_lasting_state", "command")
 
 
 def read_run_context(variables: Mapping[str, Any] = frozendict(), added: dict[str, str] | None = None) -> RunContext:

@@ -54,6 +54,7 @@ class Reconciler:
         self.record = record
         self.state_problems: Sequence[str] = ()
         self._state = state = state or TopologyState(topology)
+        record.context = state.context
         self.schedule, self.events, self.replicas = state.schedule, state.events, state.replicas
         self._announcer = Announcer(state, topology.policy)
         self._topology, self._poll, self._last = topology, poll, LastSeen()

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from .._io.run_context import BY_HAND, RunContext
 from .._model.findings import NO_ANSWER_CODES, NODE_CODES, OUTSIDE_CODES, SCHEDULE_CODES, Code, Finding
 from .._model.names import abbreviate_names, natural_sorted
 from .._model.nodes import FAILED, Discovery
@@ -16,6 +17,7 @@ from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import FindingResult, OverrideResult, RefusalCause
 from .operations import verb_for_action
+lazy from .._io.commands import renderer_for
 lazy from .._model.messages.catalogue import find_template
 lazy from .._model.messages.renderer import PLAIN, Renderer
 lazy from .._model.observation import Observation  # a discovery needs neither of these
@@ -121,10 +123,16 @@ def is_repeated_by_refusal(finding: Finding, refused_as_foreign: set[str]) -> bo
 
 def describe_finding(finding: Finding, renderer: Renderer | None = None) -> str:
     """Return the message of a finding. Without a template, that is its subject, evidence, cause and remedy."""
-    if finding.template:
+    if not needs_subject(finding):
         return (renderer or PLAIN).message(finding)
     subject = _describe_step(finding, finding.action) if finding.action else _describe_subject(finding)
-    return f"{subject}: {finding.reason}" if subject else finding.reason
+    text = (renderer or PLAIN).message(finding) if finding.template else finding.reason
+    return f"{subject}: {text}" if subject else text
+
+
+def needs_subject(finding: Finding) -> bool:
+    """Return True unless the finding's own text names its nodes."""
+    return not finding.template or find_template(finding.template).needs_subject
 
 
 def _describe_subject(finding: Finding) -> str:
@@ -152,6 +160,10 @@ def _describe_step(finding: Finding, action: str) -> str:
     if action == PRUNE:
         return f"{names} {'was' if len(finding.nodes) == 1 else 'were'} not pruned"
     return f"{finding.observer} could not {verb} {names}"
+
+
+def findings_to_result(topology: str, findings: Iterable[Finding], context: RunContext) -> list[FindingResult]:
+    return [finding_to_result(one, renderer_for(context, topology) if one.template else None) for one in findings]
 
 
 def finding_to_result(finding: Finding, renderer: Renderer | None = None) -> FindingResult:
@@ -209,9 +221,10 @@ def _with_template(finding: Finding, template: str, values: Mapping[str, Any]) -
     return replace(finding, remedy=values.get("advice", ""), template=template, facts=frozendict(facts))
 
 
-def format_warnings(topology: str, findings: Sequence[Finding]) -> list[str]:
+def format_warnings(topology: str, findings: Sequence[Finding], context: RunContext = BY_HAND) -> list[str]:
     """Return a module's warnings. They omit what the task's error, the key ``busy`` or another warning says."""
-    return _format_findings(topology, findings_to_warn_of(findings))
+    entries = findings_to_result(topology, findings_to_warn_of(findings), context)
+    return _with_topology(topology, (one["message"] for one in entries))
 
 
 def findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
@@ -240,8 +253,8 @@ def _follows_from_unreachable_nodes(finding: Finding, unreachable: Mapping[str, 
     return has_same_cause or finding.code == Reason.NO_ANSWER
 
 
-def _format_findings(topology: str, findings: Iterable[Finding]) -> list[str]:
-    return [f"topology {topology!r}: {text}" for text in dict.fromkeys(map(describe_finding, findings))]
+def _with_topology(topology: str, messages: Iterable[str]) -> list[str]:
+    return [f"topology {topology!r}: {text}" for text in dict.fromkeys(messages)]
 
 
 def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: Sequence[str]) -> Sequence[str]:
@@ -259,4 +272,5 @@ def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: S
             return unreachable.issuperset(one.nodes)
         return isinstance(one.code, Reason) or one.code in _IN_EVERY_REPORT or is_about_unreachable_nodes(one)
 
-    return _format_findings(topology, (one for one in findings_to_warn_of(findings) if not is_in_report(one)))
+    messages = {one: entry["message"] for one, entry in zip(findings, result["findings"], strict=True)}
+    return _with_topology(topology, (messages[one] for one in findings_to_warn_of(findings) if not is_in_report(one)))

@@ -28,7 +28,7 @@ from .._model.results import (
 from .connected import find_extra, find_missing
 from .events import utc_now
 from .findings import (
-    finding_to_result,
+    findings_to_result,
     override_to_result,
     refusal_causes,
 )
@@ -146,7 +146,7 @@ def _build_common_result(record: RunRecord, plan: Plan, actions: Mapping[str, st
         "removable": record.extras.removable,
         "overrides": list(map(override_to_result, record.extras.overrides)),
         "unreachable_nodes": {name: why.reason for name, why in sorted(record.observation.unreachable.items())},
-        "findings": [finding_to_result(one) for one in record.findings],
+        "findings": findings_to_result(record.topology, record.findings, record.context),
         "timings": record.phases.timings,
         "picture": record.draw_diagram(record.observation),
         "keeps_table": record.has_member_table,

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from operator import is_
 from typing import NamedTuple, NoReturn
 
+from .._io.run_context import BY_HAND
 from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.harm import Hold
@@ -140,6 +141,7 @@ class RunRecord:
         find_booting: Callable[[Discovery, Observation], frozenset[str]] = lambda *_seen: frozenset(),
     ) -> None:
         self.rounds = 0
+        self.context = BY_HAND
         self.report_wait, self._find_booting = report_wait, find_booting
         self._on_observation = on_observation
         self.phases = Phases(emit)
@@ -401,7 +403,7 @@ class RunRecord:
     @property
     def warnings(self) -> list[str]:
         """The warnings for the result of ``membership`` or ``membership_info``."""
-        return format_warnings(self.topology, self.findings)
+        return format_warnings(self.topology, self.findings, self.context)
 
     @property
     def members(self) -> Sequence[str]:

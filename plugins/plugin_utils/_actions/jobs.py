@@ -17,6 +17,7 @@ from ...module_utils._model.given_names import NamedHosts
 from ...module_utils._module import Command, CommandRequest
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.machines import describe_named_hosts
+from .._inventory.printed_command import with_command
 from .._runner.event_tail import follow_event_files, with_absolute_events_file
 from .._runner.runner import run_topologies
 from .._topology.arguments import build_arguments, short_secret_warnings
@@ -71,7 +72,8 @@ def build_job(
     for warning in short_secret_warnings(spec, arguments):
         Display().warning(warning)
     hosts = {} if "machines" in spec else _describe_named_hosts(caller, arguments)
-    return Job(caller, topology, arguments, place, caller.context._replace(named_hosts=hosts), environment)
+    context = with_command(caller.context, environment) if topology and topology.host else caller.context
+    return Job(caller, topology, arguments, place, context._replace(named_hosts=hosts), environment)
 
 
 def _describe_named_hosts(caller: Caller, arguments: Mapping[str, Any]) -> NamedHosts:

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads the run's ``--extra-vars``: the words that Ansible drops, and the options that a printed command needs."""
 
+import json
+import re
 from collections.abc import Collection, Iterator
 
 from ansible import context
@@ -13,8 +15,16 @@ from .playbooks import is_own_playbook
 from .variables import ROLE_VARIABLES, TOPOLOGY
 
 _LOOSE_WORDS = "_raw_params"
+_WORD = re.compile(r"[\w./:~-]+")
 _CUT_OFF = "A value in -e has a space, where Ansible cuts it off. Put it in quotes of its own: -e \"{}='A B'\"."
 _OURS = TOPOLOGY.union(*ROLE_VARIABLES.values(), ("for", "why"))
+_FOR_ONE_RUN = _OURS.difference(TOPOLOGY, ("converge_default_memory",)).union(
+    ("node", "topology_paused_until", "topology_wait_timeout", _LOOSE_WORDS)
+)
+_WITHOUT_SECRETS = (
+    *("converge_default_memory", "topology_driver", "topology_max_rounds", "topology_memory", "topology_name"),
+    *("topology_policy", "topology_strategy"),
+)
 
 
 def describe_dropped_words(variables: Collection[str]) -> str | None:
@@ -36,14 +46,17 @@ def describe_dropped_words(variables: Collection[str]) -> str | None:
 
 
 def own_variable_arguments() -> Iterator[str]:
-    """Yield the options that give a command the user's own variables, which may select the cluster.
+    """Yield the options that give a command the variables that may select the cluster or its state.
 
-    A value may be a secret, so the user has to fill it in.
+    The user has to fill in a value that may be a secret.
     """
     for text in context.CLIARGS.get("extra_vars", ()):
         if text.startswith("@"):
             yield from ("-e", text)
             continue
-        for name in from_yaml(text) if text.startswith("{") else parse_kv(text):
-            if name not in (*_OURS, "node", _LOOSE_WORDS) and not name.startswith("ansible_"):
+        for name, value in (from_yaml(text) if text.startswith("{") else parse_kv(text)).items():
+            if name in _WITHOUT_SECRETS and "!vault" not in text and "__ansible_vault" not in text:
+                is_word = isinstance(value, str) and _WORD.fullmatch(value)
+                yield from ("-e", f"{name}={value}" if is_word else json.dumps({name: value}, default=str))
+            elif name not in _FOR_ONE_RUN and not name.startswith("ansible_"):
                 yield from ("-e", f"{name}=SAME_VALUE")

@@ -15,6 +15,7 @@ from ...module_utils._io.run_context import SCHEDULE_VARIABLE
 
 _VAULT_ERRORS = ("no vault secrets", "undecryptable", "vault password must be specified")
 MEMORY_DIRECTORY = "/dev/shm"  # noqa: S108 - tempfile creates a private file there
+_PIPES = ("/dev/fd/", "/dev/stdin", "/proc/")
 _PROMPTS = ("prompt", "prompt_ask_vault_pass")
 
 
@@ -38,6 +39,15 @@ def vault_ids_of_run() -> list[str]:
     given = [*(context.CLIARGS.get("vault_ids") or ()), *(context.CLIARGS.get("vault_password_files") or ())]
     files = (str(one) for one in given if str(one).rpartition("@")[2] not in _PROMPTS)
     return [*files, *_share_passwords(os.getpid(), only_typed=True)]
+
+
+def vault_options() -> list[str]:
+    """Return the options with which a later command gets this run's passwords. A pipe cannot be read again."""
+    ids, files = (map(str, context.CLIARGS.get(name) or ()) for name in ("vault_ids", "vault_password_files"))
+    given = [*(("--vault-id", one) for one in ids), *(("--vault-password-file", one) for one in files)]
+    kept = [pair for pair in given if not pair[1].rpartition("@")[2].startswith(_PIPES)]
+    asks = context.CLIARGS.get("ask_vault_pass") or len(kept) < len(given)
+    return [*(word for pair in kept for word in pair), *(["--ask-vault-pass"] if asks else [])]
 
 
 def share_vault_passwords() -> list[str]:

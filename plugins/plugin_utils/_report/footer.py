@@ -5,7 +5,6 @@
 
 import json
 import re
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
@@ -14,16 +13,18 @@ from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
 from ...module_utils._io.version import COLLECTION_VERSION
 from ...module_utils._model.findings import Code
+from ...module_utils._model.messages.template import Playbook
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.plan import CONNECT, PRUNE
 from ...module_utils._model.reasons import Verdict
 from ...module_utils._model.results import OverrideResult
+from .._inventory.printed_command import with_command
 from .lines import TableLine
 from .markup import format_time
-from .places import inventory_arguments
 from .proposals import propose_removals
 from .topology_result import TopologyResult, latest_results_by_name
 from .words import NOTICE
+lazy from ...module_utils._io.commands import describe_run
 
 _STATE_PROBLEMS = frozenset({Code.STATE_UNUSABLE, Code.STATE_UNAVAILABLE})
 _PLAIN_NAME = re.compile(r"[\w@.:%\[\]/+-]+")
@@ -77,14 +78,14 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
             how = _describe_removal(guests, result, variables)
             yield TableLine(make_printable(f"To remove {members} from {result.topology}, {how}"), NOTICE)
         for one in result.data["overrides"] if not is_deploy else ():
-            how = _describe_run(result.topology, variables, one["variables"], "")
+            how = describe_playbook(result.topology, variables, "converge", _read_variables(one))
             yield TableLine(make_printable(f"To {_describe_purpose(one, result)}, {how}"), NOTICE)
 
 
 def healing_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]) -> Iterator[TableLine]:
     """Yield one command for the inspected topologies that only need ``converge`` to connect their nodes."""
     if names := [one.topology for one in latest_results_by_name(results) if _only_needs_connects(one)]:
-        how = _describe_run(",".join(names), variables, "", "converge")
+        how = describe_playbook(",".join(names), variables, "converge")
         yield TableLine(make_printable(f"To heal {abbreviate_names(names)} now, {how}"), NOTICE)
 
 
@@ -111,9 +112,9 @@ def resume_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]
 def describe_resume(paused: Sequence[str], variables: Mapping[str, Any]) -> Iterator[TableLine]:
     """Yield the command that ends the pauses of these topologies. AWX has its own templates for that."""
     if paused and not read_run_context(variables).awx:
-        words = [*inventory_arguments(variables), "--limit", ",".join(paused), "selfheal.cluster.pause", "-e", "for=0"]
+        run = describe_playbook(",".join(paused), variables, "pause", {"for": "0"})
         is_set = any(variables["hostvars"].raw_get(one).get("topology_paused_until") for one in paused)
-        how = f"{'delete paused_until from the topology, and ' * is_set}run: {shlex.join(['ansible-playbook', *words])}"
+        how = f"{'delete paused_until from the topology, and ' * is_set}{run}"
         yield TableLine(make_printable(f"To resume {abbreviate_names(paused)}, {how}"), NOTICE)
 
 
@@ -122,22 +123,25 @@ def _describe_purpose(override: OverrideResult, result: TopologyResult) -> str:
     step = f"remove {nodes} from" if is_removal else f"add {nodes} to"
     loss = f" and LOSE {abbreviate_names(override['gives_up'])}" if override["gives_up"] else ""
     loss += f" and accept the RISK {abbreviate_names(override['risks'])}" if override["risks"] else ""
-    switches = {}
-    with suppress(ValueError):  # masking may have changed the text
-        switches = json.loads(override["variables"]).get("converge_driver_override", {})
+    switches = _read_variables(override).get("converge_driver_override", {})
     return f"{step} {result.topology} now{loss}{''.join(f', with driver_config.{key}' for key in switches)}"
+
+
+def _read_variables(override: OverrideResult) -> Mapping[str, Any]:
+    with suppress(ValueError):  # masking may have changed the text
+        return dict(json.loads(override["variables"]))
+    return {}
 
 
 def _describe_removal(keys: Sequence[str], result: TopologyResult, variables: Mapping[str, Any]) -> str:
     job = read_run_context(variables).awx
     if job and job.awaits_approval and set(keys).issubset(propose_removals(result, variables)):
         return "approve the request that this workflow makes next"
-    return _describe_run(result.topology, variables, f"converge_remove={','.join(keys)}", "remove")
+    return describe_playbook(result.topology, variables, "converge", {"converge_remove": ",".join(keys)})
 
 
-def _describe_run(topology: str, variables: Mapping[str, Any], extra: str, operation: str) -> str:
-    """Return the instruction to run ``converge`` once. ``operation`` names the AWX template for that, if one exists."""
-    if job := read_run_context(variables).awx:
-        return job.describe_converge(topology, operation, extra)
-    words = ["--limit", topology, "selfheal.cluster.converge", *(("-e", extra) if extra else ())]
-    return f"run: {shlex.join(['ansible-playbook', *inventory_arguments(variables), *words])}"
+def describe_playbook(
+    limit: str, variables: Mapping[str, Any], name: str, extra: Mapping[str, Any] = frozendict()
+) -> str:
+    """Return the instruction to run a playbook as this run was started. ``variables`` are the task's."""
+    return describe_run(with_command(read_run_context(variables)), limit, Playbook("", name, extra))

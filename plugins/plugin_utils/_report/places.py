@@ -4,8 +4,7 @@
 """Finds where a topology is defined and where its nodes run, in the words of the user's project."""
 
 import os
-import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -13,12 +12,9 @@ from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.machines import Identity, match_machines
 from ...module_utils._model.names import abbreviate_names
 from .._inventory.cluster_file import TOPOLOGIES
-from .._inventory.extra_vars import own_variable_arguments
+from .._inventory.printed_command import shorten_inventory
 from .._inventory.raw_text import is_cluster_file
 from .topology_result import TopologyResult
-
-_VOLUME_VERSION = re.compile(r"/\.\.[^/]+")
-"""The hidden directory to which Kubernetes links the files of a ConfigMap or a Secret."""
 
 
 class Place(NamedTuple):
@@ -42,7 +38,7 @@ class Project:
         sources = map(str, self._variables.get("ansible_inventory_sources", ()))
         used = (one for one in sources if os.path.realpath(one) == own or not is_cluster_file(one))
         return Place(
-            abbreviate_names(_shorten(one, self._is_scheduled) for one in used),
+            abbreviate_names(shorten_inventory(one, self._is_scheduled) for one in used),
             {} if result.data["source"]["pods"] else self._match(result),
         )
 
@@ -58,19 +54,3 @@ class Project:
         groups = self._variables["groups"]
         found = self._describe_machines(sorted({*groups["all"]}.difference(groups.get(TOPOLOGIES, ()))))
         return {host: Identity(names[0], (host, *names)) for host, names in found.items()}
-
-
-def inventory_arguments(variables: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the options that give a command the inventories of this run, and the variables that they may use."""
-    context = read_run_context(variables)
-    for source in context.inventories:
-        yield from ("-i", _shorten(source, context.is_scheduled))
-    yield from () if context.is_scheduled else own_variable_arguments()
-
-
-def _shorten(source: str, is_scheduled: bool) -> str:
-    """Return the path by which the user's project knows an inventory, also in the schedule's copy."""
-    if not (is_scheduled and os.path.isabs(source)):
-        return source.removeprefix(f"{os.getcwd()}/")
-    path, directory = (_VOLUME_VERSION.sub("", os.path.realpath(one)) for one in (source, os.curdir))
-    return os.path.relpath(path, directory)

@@ -4,7 +4,6 @@
 """Writes the status page and the metrics file on behalf of an action plugin."""
 
 import math
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -17,6 +16,7 @@ from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.errors import OptionError
 from ...module_utils._results.events import utc_now
 from .files import ReportFile
+from .footer import describe_playbook
 from .kept import Definitions
 from .topology_result import TopologyResult
 lazy from . import metrics, page  # most runs write neither
@@ -71,11 +71,10 @@ def _report_files(
 
 def _converge_commands(variables: Mapping[str, Any]) -> dict[str, str]:
     """Return the command line that converges each topology of the inventory, keyed by topology name."""
-    if job := read_run_context(variables).awx:
-        return {name: f"In AWX, {job.describe_converge(name)}" for name in variables["groups"].get("topologies", ())}
-    sources = [word for source in variables.get("ansible_inventory_sources") or () for word in ("-i", str(source))]
-    start = ["ansible-playbook", *sources, "selfheal.cluster.converge", "--limit"]
-    return {name: shlex.join([*start, name]) for name in variables["groups"].get("topologies", ())}
+    runs = {name: describe_playbook(name, variables, "converge") for name in variables["groups"].get("topologies", ())}
+    return {
+        name: f"In AWX, {run}" if read_run_context().awx else run.removeprefix("run: ") for name, run in runs.items()
+    }
 
 
 def _write_file_or_fail_task(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, Any]]:

@@ -78,7 +78,7 @@ def test_printed_command_keeps_the_variables_that_may_select_the_cluster(ansible
         ansible.playbook("selfheal.cluster.pause", *inventory, "-e", "for=1h").ok()
         options = ("-e", "stage=hush1", "-e", "@site.yml", "-e", '{"token": "hush2", "topology_max_rounds": 3}')
         shown = ansible.playbook(STATUS, *inventory, *options).ok().stdout
-    assert f"-e stage=SAME_VALUE -e @{ansible.home}/site.yml -e token=SAME_VALUE --limit chat" in shown, shown
+    assert f"-e stage=SAME_VALUE -e @{ansible.home}/site.yml -e token=SAME_VALUE" in shown, shown
     assert "hush" not in shown
 
 

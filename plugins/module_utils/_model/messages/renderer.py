@@ -5,6 +5,7 @@
 
 import json
 import math
+import re
 import shlex
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -19,11 +20,15 @@ from .template import NextStep, Playbook, Shell, Wait
 if TYPE_CHECKING:
     from ..findings import Finding
 
+_PLAIN_VALUE = re.compile(r"[\w@.:%\[\]/+,-]+")
+"""The values that Ansible does not split or evaluate on the command line."""
+
 
 def format_extra_variables(variables: Mapping[str, object]) -> str:
     """Return the value of ``-e`` that sets these variables."""
-    is_plain = all(isinstance(one, str) and one and shlex.quote(one) == one for one in variables.values())
-    return " ".join(f"{key}={one}" for key, one in variables.items()) if is_plain else json.dumps(variables)
+    if all(one is True or (isinstance(one, str) and _PLAIN_VALUE.fullmatch(one)) for one in variables.values()):
+        return " ".join(f"{key}={'true' if one is True else one}" for key, one in variables.items())
+    return json.dumps(variables, default=dict)
 
 
 def name_playbook(playbook: Playbook) -> str:
@@ -38,7 +43,7 @@ class Renderer:
 
     ``name_node``: returns the name by which the reader knows a node.
     ``describe_run``: returns the instruction to run a playbook, such as "run: ansible-playbook ...".
-    ``now``: the Unix time at which the text is read. Without it, a time has its date and its seconds.
+    ``now``: the Unix time at which the text is read. Without it, a time has its date.
     """
 
     name_node: Callable[[str], str] = str
@@ -84,14 +89,14 @@ class Renderer:
             return Shell(purpose, words, step.on and self._format(f"{{{step.on}:nodes}}", finding))
         variables = step.variables.items()
         filled = {key: exact.vformat(one, (), fields) if isinstance(one, str) else one for key, one in variables}
-        return Playbook(purpose, step.name, filled)
+        is_safe = all(_PLAIN_VALUE.fullmatch(one) for one in filled.values() if isinstance(one, str))
+        return Playbook(purpose, step.name, filled) if is_safe else None
 
     def format_time(self, time: float, spec: str = "time") -> str:
         """Format a Unix time. The date is shown unless it is today's."""
-        unit = 1 if self.now is None else 60
-        moment = datetime.fromtimestamp((math.ceil if spec == "due" else math.floor)(time / unit) * unit, UTC)
+        moment = datetime.fromtimestamp((math.ceil if spec == "due" else math.floor)(time / 60) * 60, UTC)
         is_today = self.now is not None and moment.date() == datetime.fromtimestamp(self.now, UTC).date()
-        form = "%Y-%m-%d %H:%M:%S" if self.now is None else "%H:%M" if is_today else "%Y-%m-%d %H:%M"
+        form = "%H:%M" if is_today else "%Y-%m-%d %H:%M"
         return moment.strftime(form if spec == "clock" else f"{form} UTC")
 
     def _format(self, text: str, finding: Finding) -> str:
@@ -104,7 +109,7 @@ class _Nodes(tuple[str, ...]):
 
 def _fields(finding: Finding) -> dict[str, Any]:
     own = {"nodes": _Nodes(finding.nodes), "observer": finding.observer, "evidence": finding.evidence[:1]}
-    return {**finding.facts, **own}
+    return {"keys": finding.nodes, **finding.facts, **own}
 
 
 class _TextFormatter(Formatter):

@@ -4,7 +4,8 @@
 """The templates of messages, and the next steps that they name.
 
 A template's texts are format strings. Their fields are a finding's facts, and also ``nodes``, ``observer`` and
-``evidence`` (the first example). A fact that a finding does not have is empty.
+``evidence`` (the first example). ``keys`` are the nodes' names for a command, unless a fact has them.
+A fact that a finding does not have is empty.
 
 ===================  ===============================================================================
 ``{nodes}``          the finding's nodes, or "the node" in a text that has no subject
@@ -61,9 +62,11 @@ class Template(NamedTuple):
 
     ``cause``: the subject, the fact and its consequence.
     ``remedy``: the advice for which no command exists. It starts with a capital letter.
+    ``needs_subject``: the cause does not name the nodes, so each output puts them and their step before it.
     """
 
     code: Code | Reason
     cause: str
     remedy: str = ""
     step: NextStep | None = None
+    needs_subject: bool = False
