@@ -14,7 +14,6 @@ from ..module_utils._private_api import hide_task_source
 from ..module_utils._results.findings import warnings_beside_report
 from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
-from ..plugin_utils._inventory.machines import describe_machines
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import custom_stats, failed_task_result, host_result, host_results
 from ..plugin_utils._report.places import Project
@@ -101,8 +100,7 @@ class ActionModule(ActionBase):
         if is_check:
             show_check(results, criteria, options["output"])
             return failure
-        project = Project(variables, lambda hosts: describe_machines(hosts, variables, self._templar))
-        written = show_table(results, options, variables, self._task.check_mode, project)
+        written = show_table(results, options, variables, self._task.check_mode, Project(variables))
         if failure:  # Ansible prints the whole result of a failed task
             return {**{key: value for key, value in written.items() if value}, **failure}
         return {"ansible_stats": custom_stats(results), **written}

@@ -14,8 +14,9 @@ from ansible.utils.display import Display
 from ..module_utils._model.errors import OptionError, add_topology_prefix
 from ..module_utils._private_api import hide_task_source, shown_result
 from ..modules import membership, membership_info, nodes_info
-from ..plugin_utils._actions.jobs import Job
+from ..plugin_utils._actions.jobs import DELIVERED, Job
 from ..plugin_utils._actions.module_action import ModuleAction, Result
+from ..plugin_utils._actions.node_hosts import add_hosts
 from ..plugin_utils._hooks.role_options import RoleOptions
 from ..plugin_utils._inventory.source_options import TopologyError
 from ..plugin_utils._report.table import result_text
@@ -55,7 +56,7 @@ class ActionModule(ModuleAction):
             topology = resolve(caller, given.get("topology"))
             options = self._read_options(topology)
             if self._task.args.get("has_run"):
-                result = caller.variables.get("converge_result", {})
+                result = dict(caller.variables.get("converge_result", {}))
             else:
                 with self._reporting_failure(caller, topology, given):
                     job = self._prepare(caller, topology, {**given, **self._task.args.get("data", {})})
@@ -66,7 +67,8 @@ class ActionModule(ModuleAction):
         def run() -> Result:
             done = self._run_catching_errors(job) if job and options and not options.has_task_files else result
             role = self._describe_role(caller, topology, options, done, job)
-            return {"result": {"changed": False, "failed": False, **done}, "role": role}
+            for_task = {key: done[key] for key in (*_FOR_THE_TASK, "nodes") if key in done and job}
+            return {**for_task, "result": {"changed": False, "failed": False, **done}, "role": role}
 
         work = [job.arguments, job.environment] if job else result
         is_shared = not topology or topology.is_in_other_play
@@ -76,12 +78,13 @@ class ActionModule(ModuleAction):
         if topology and (is_shared or not topology.host):  # for the role report, which has no host for the topology
             variables["__converge_results"] = {**caller.variables.get("__converge_results", {}), role["name"]: result}
         self.register_host_variables(variables)
+        own = {"changed": False, **{key: outcome[key] for key in _FOR_THE_TASK if key in outcome}}
         if role["host"] != caller.host or not job or role["has_task_files"]:
-            return {"changed": False}
+            return own
         is_shown = role["is_shown"] and not _has_failed(result)
         shown = shown_result(result_text(role["name"], result, self._task.check_mode)) if is_shown else {}
         details = {"result": result} if Display().verbosity else {}
-        return {**{key: result[key] for key in _FOR_THE_TASK if key in result}, **shown, **details}
+        return {**own, **shown, **details}
 
     def _select_module(self, name: str) -> dict[str, Any]:
         """Choose the module of this step, and return its defaults."""
@@ -113,12 +116,13 @@ class ActionModule(ModuleAction):
         caller: Caller,
         topology: TopologyDefinition | None,
         options: RoleOptions | None,
-        result: Mapping[str, Any],
+        result: Result,
         job: Job | None,
     ) -> dict[str, Any]:
         """Return the role's variable ``__converge``. Its ``host`` runs the user's tasks for the whole batch."""
         has_task_files = bool(job and options and options.has_task_files)
-        has_hooks = bool(options and not self.is_read_only and options.has_hook_for_events(result))
+        is_delivered = bool(result.pop(DELIVERED, False) or self._task.args.get("is_delivered"))
+        has_hooks = bool(options and not self.is_read_only and options.has_hook_for_events(result, is_delivered))
         needs_files = has_task_files or has_hooks or self._task.args.get("needs_files")
         files = dict(options.task_files()) if options and needs_files else {}
         is_wrapped = files and topology and topology.is_in_other_play
@@ -128,6 +132,7 @@ class ActionModule(ModuleAction):
             "name": topology.state_name if topology else "",
             "has_tasks": has_task_files or has_hooks or (_has_failed(result) and not caller.is_in_our_playbook),
             "has_task_files": has_task_files,
+            "is_delivered": is_delivered,
             "is_read_only": self.is_read_only,
             "is_shown": not caller.is_in_our_playbook and self._task.args.get("is_shown", True),
             "is_in_playbook": caller.is_in_our_playbook,
@@ -161,6 +166,7 @@ class ActionModule(ModuleAction):
         step = next_step_from_options(context, **data, **given, check_mode=self._task.check_mode)
         time.sleep(step.get("pause", 0))
         result = step.get("result", {})
+        add_hosts(caller, [(arguments, result)])
         return {**step, "changed": False, **{key: result[key] for key in ("changed", "diff") if key in result}}
 
     def _locate_events(self, caller: Caller) -> Result:

@@ -36,6 +36,9 @@ options:
   has_run:
     description: For V(start). Whether C(converge_result) already has the module's result.
     type: bool
+  is_delivered:
+    description: For V(start). Whether the loop that gave that result has run the hook C(on_event) itself.
+    type: bool
   needs_files:
     description: For V(start). Whether the role needs the paths of the hooks even without an event.
     type: bool

@@ -32,7 +32,8 @@ from .._topology.definition import TopologyDefinition
 from .._topology.find import resolve
 from .._topology.place import Target, find_place, is_plain
 from .._topology.run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
-from .jobs import run_in_process
+from .jobs import DELIVERED, run_in_process
+from .node_hosts import add_hosts
 from .prepare import prepare
 lazy from .._hooks.hook import Hook
 lazy from .._hooks.trial import check_task_file, check_vault_password, send_test_event
@@ -41,8 +42,8 @@ lazy from .._runner.loop_supervisor import report_failure
 
 type _Hosts = list[tuple[TopologyDefinition, RoleOptions]]
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
-RUN, HOOKS = "run", "hooks"
-"""What the role has left to do for a topology."""
+RUN, HOOKS, OTHER_HOOKS = "run", "hooks", "other_hooks"
+"""What the role has left to do for a topology. ``OTHER_HOOKS`` are all but ``on_event``."""
 
 
 class PlayRunner:
@@ -87,8 +88,9 @@ class PlayRunner:
         for host, options in hosts:
             result = self.results[host.name]
             print_debug_log(result)
-            if self._converges and options.has_hook_for_events(result):
-                self.pending[host.name] = HOOKS
+            is_delivered = result.pop(DELIVERED, False)
+            if self._converges and options.has_hook_for_events(result, is_delivered):
+                self.pending[host.name] = OTHER_HOOKS if is_delivered else HOOKS
             if TRIAL_VARIABLE in host.variables and host.name in requests:
                 self._check_vault_password(host, requests[host.name])
         self._send_test_events()
@@ -100,6 +102,7 @@ class PlayRunner:
                     report_failure(events_file, name, parse_result(name, result).failure, is_final=True)
         loops = {host.name: host for host, options in hosts if self._has_loops and options.has_hooks}
         results = run_in_process(self._caller, self._command, requests, events_file, loops, restart_loops=True)
+        add_hosts(self._caller, [(request.params, results[name]) for name, request in requests.items()])
         self.results |= {name: {**self.results.get(name, {}), **one} for name, one in results.items()}
 
     def _build_requests(

@@ -27,6 +27,8 @@ from .._topology.environment import environment_for_controller, keeping_state_di
 from .._topology.place import Place
 lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 
+DELIVERED = "_delivered"
+"""The key that marks the result of a loop which has run its hook ``on_event``. The role and the playbooks remove it."""
 _NAMED_HOSTS: dict[frozenset[str], NamedHosts] = {}
 """The topologies of a fleet share the process, and usually the names."""
 
@@ -108,4 +110,4 @@ def run_in_process(
     files = filter(None, (one.params.get("events_file") for one in requests.values()))
     events = follow_event_files([log_file, *files], observe) if log_file else nullcontext()
     results = run_topologies(command, requests, caller.loader.get_basedir(), events, restart_loops, dispatchers)
-    return results | {key: {**results.get(key, {}), "on_event_ran": True} for key in dispatchers}
+    return results | {key: {**results.get(key, {}), DELIVERED: True} for key in dispatchers}

@@ -7,15 +7,15 @@ If the module would run on the controller with the same user, Python and environ
 directly. This saves about a second of packing and starting the module. Otherwise Ansible runs the ordinary module.
 """
 
-import fcntl
 import tempfile
 from collections.abc import Generator, Mapping
 from contextlib import contextmanager, nullcontext
 from functools import partial
-from pathlib import Path
 from typing import Any, cast
 
 from ansible import constants as C
+from ansible import context as cli
+from ansible.playbook.block import Block
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
@@ -26,6 +26,7 @@ from ...module_utils._drivers import registry as drivers
 from ...module_utils._io.run_context import read_run_context
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
+from ...module_utils._private_api import task_and_parents
 from ...module_utils._results.findings import warnings_beside_report
 from .._inventory.source_options import TopologyError
 from .._inventory.vars_from import list_kept_topologies
@@ -33,7 +34,7 @@ from .._runner.event_tail import follow_event_files
 from .._runner.interruption import is_interrupted, stop_module_on_interrupt
 from .._runner.runner import print_debug_log
 from .._topology.arguments import build_validated_request
-from .._topology.batch import run_once_for_batch
+from .._topology.batch import open_shared_file, run_once_for_batch
 from .._topology.caller import ROLE, Caller, Kind
 from .._topology.definition import TopologyDefinition
 from .._topology.environment import using_environment
@@ -46,10 +47,12 @@ lazy from .._hooks.located_events import HOOKS  # most tasks change nothing
 lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 lazy from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
 lazy from .._monitor.task_reporter import TaskReporter
+lazy from .node_hosts import add_hosts  # a discovery has no records
 lazy from .waiting import run_until_connected  # most tasks do not wait
 
 type Result = dict[str, Any]
 _COMMAND_NOT_FOUND = 127
+_KEYS_OF_FAILURE = ("changed", "deprecations", "exception", "failed", "failed_on", "msg", "verdict", "warnings")
 
 
 class ModuleAction(ActionBase):
@@ -74,7 +77,10 @@ class ModuleAction(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         super().run(tmp, task_vars)
-        return self._run_task(Caller.of(self._task, task_vars or {}, self._templar, self.kind))
+        result = self._run_task(Caller.of(self._task, task_vars or {}, self._templar, self.kind))
+        if result.get("failed") and "verdict" in result and not _is_failure_read(self._task):
+            return {key: value for key, value in result.items() if key in _KEYS_OF_FAILURE}
+        return result
 
     def _run_task(self, caller: Caller) -> Result:
         given = with_module_defaults(self._task.args, self._task, self._templar, self.module, self.command.spec)
@@ -157,6 +163,8 @@ class ModuleAction(ActionBase):
         finally:
             if self._reporter and result.get("failed"):
                 self._reporter.record_failed_task()
+        if "verdict" in result:
+            add_hosts(job.caller, [(job.arguments, result)])
         if result.get("failed_on") and not job.caller.is_in_our_playbook:  # the playbooks' table has the findings
             result["msg"] = ". ".join([result["msg"], *map(_describe_finding, result.get("findings", ())[:1])])
         if heals and result.get("changed") and job.topology and job.topology.host and self.kind is not Kind.ROLE:
@@ -172,7 +180,8 @@ class ModuleAction(ActionBase):
         loops = {"": topology} if topology and is_loop and self.kind is Kind.ROLE else {}
         observe = self._reporter.record_event if self._reporter else None
         takes_turns = topology and topology.is_in_other_play and "duration" in self.command.spec and not is_loop
-        with _waiting_for_other_hosts(topology.name) if topology and takes_turns else nullcontext():
+        # Heal for one host of the play at a time, also if they share no run and the topology stores no state.
+        with open_shared_file(["turn", topology.name]) if topology and takes_turns else nullcontext():
             if job.place.is_in_process:
                 context = read_run_context(added={**(job.environment or {}), **job.context.to_environment()})
                 try:
@@ -214,12 +223,13 @@ class ModuleAction(ActionBase):
         return result
 
 
-@contextmanager
-def _waiting_for_other_hosts(topology: str) -> Generator[None]:
-    """Heal for one host of the play at a time, also if they share no run and the topology stores no state."""
-    with Path(C.DEFAULT_LOCAL_TMP, f"{topology.encode().hex()[:200]}.lock").open("wb") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
-        yield
+def _is_failure_read(task: Any) -> bool:
+    """Return True if the play or the user may read a failed task's result. Ansible prints all that it registers."""
+    blocks = [one for one in task_and_parents(task) if isinstance(one, Block)]
+    goes_on = task.ignore_errors or task.get_play().force_handlers or any(block.always for block in blocks)
+    is_tested = task.failed_when or task.changed_when or task.until or task.loop_control.break_when
+    is_wanted = Display().verbosity or "module_name" in cli.CLIARGS  # an ad hoc command is run for its result
+    return bool(is_wanted or is_tested or any(block.rescue for block in blocks) or (task.register and goes_on))
 
 
 def _warn_of_skipped_hooks(topology: TopologyDefinition) -> None:

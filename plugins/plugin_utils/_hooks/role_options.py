@@ -49,8 +49,9 @@ class RoleOptions:
             return None
         return Hook(str(self._variables["inventory_hostname"]), path, self._event_timeout())
 
-    def has_hook_for_events(self, result: Mapping[str, Any]) -> bool:
-        if not result.get("on_event_ran") and result.get("waiting_events", True) and self.event_hook():
+    def has_hook_for_events(self, result: Mapping[str, Any], is_delivered: bool) -> bool:
+        """Return True if a hook has to run. ``is_delivered``: whether a loop has run ``on_event`` itself."""
+        if not is_delivered and result.get("waiting_events", True) and self.event_hook():
             return True
         event_names = {event["event"] for event in result.get("events", ())}
         event_names |= {refusal["reason"] for refusal in result.get("refused", ())}

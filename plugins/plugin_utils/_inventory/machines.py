@@ -42,20 +42,27 @@ NAMED_VARIABLE = "__node_is_named"
 The value has the keys ``node``, ``address`` and ``is_shared``, which says whether another inventory has the host. A
 machine with several nodes has no ``node``.
 """
+MAX_LOOKUPS = 100
+"""How many names are looked up in DNS to match nodes with machines."""
 _PORT_VARIABLES = ("port", "redis_port", "valkey_port")
-_FACTS = ("hostname", "fqdn", "nodename", "all_ipv4_addresses", "all_ipv6_addresses")
+_FACTS = ("fqdn", "nodename", "all_ipv4_addresses", "all_ipv6_addresses")
 
 
-def describe_machines(hosts: Iterable[str], variables: Mapping[str, Any], templar: Templar) -> dict[str, list[str]]:
+def describe_machines(
+    hosts: Iterable[str], variables: Mapping[str, Any], templar: Templar, is_strict: bool = False
+) -> dict[str, list[str]]:
     """Return the address to which Ansible connects for each host, and then its other names and addresses.
 
     Topologies and discovered nodes are left out, because they are not the user's machines.
+
+    :param is_strict: whether to omit the fact ``hostname``, which is a first label, and the address of a node that the
+        inventory plugin has placed on the host, which it may have done by a first label.
     """
     topologies, machines = variables["groups"].get(TOPOLOGIES, ()), {}
     for host in hosts:
         own = variables["hostvars"].raw_get(host)
         if not (host in topologies or discovered_node_name(own)):
-            machines[str(host)] = describe_machine(host, {**own, "hostvars": variables["hostvars"]}, templar)
+            machines[str(host)] = describe_machine(host, {**own, "hostvars": variables["hostvars"]}, templar, is_strict)
     return machines
 
 
@@ -87,13 +94,14 @@ def describe_named_hosts(names: Collection[str], variables: Mapping[str, Any], t
     return found
 
 
-def describe_machine(host: str, variables: Mapping[str, Any], templar: Templar) -> list[str]:
+def describe_machine(host: str, variables: Mapping[str, Any], templar: Templar, is_strict: bool = False) -> list[str]:
     """Return one entry of ``describe_machines``, given the host's own variables."""
     resolver = templar.copy_with_new_env(available_variables=dict(variables))
     address = next(_texts(variables, ("ansible_ssh_host", "ansible_host"), resolver), host)
-    facts = variables.get("ansible_facts", {})
+    facts, placed = variables.get("ansible_facts", {}), variables.get(NAMED_VARIABLE, {})
     names = (*_texts(variables, ADDRESS_VARIABLES, resolver), *_texts(facts, _FACTS, resolver))
-    names += tuple(filter(None, [variables.get(NAMED_VARIABLE, {}).get("address")]))
+    if not is_strict:
+        names += (*_texts(facts, ["hostname"], resolver), *filter(None, [placed.get("address")]))
     ports = (f":{port}" for port in _texts(variables, _PORT_VARIABLES, resolver))
     return list(dict.fromkeys((str(address), *names, *ports)))
 
@@ -105,11 +113,15 @@ def discovered_node_name(variables: Mapping[str, Any]) -> str | None:
     return str(variables["node_name"]) if DISCOVERED_VARIABLE in variables else None
 
 
-def find_discovered_hosts(topology: str, variables: Mapping[str, Any]) -> dict[str, str]:
-    """Return the hosts that the option ``hostnames`` has given to a topology's nodes, by node name."""
+def find_discovered_hosts(topology: str, variables: Mapping[str, Any], is_strict: bool = False) -> dict[str, str]:
+    """Return the hosts that the option ``hostnames`` has given to a topology's nodes, by node name.
+
+    :param is_strict: whether to omit the hosts of other inventories, which may only have matched by a first label.
+    """
     hosts = variables["groups"].get(group_name(topology), ())
     marks = ((host, variables["hostvars"].raw_get(host).get(NAMED_VARIABLE)) for host in hosts)
-    return {str(mark["node"]): str(host) for host, mark in marks if mark and mark["node"]}
+    named = ((host, mark) for host, mark in marks if mark and mark["node"])
+    return {str(mark["node"]): str(host) for host, mark in named if not (is_strict and mark["is_shared"])}
 
 
 def _texts(values: Mapping[str, Any], keys: Iterable[str], templar: Templar) -> Iterator[str]:

@@ -19,7 +19,7 @@ from ...module_utils._model.addresses import canonical_ip
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.nodes import Node
 from .cluster_file import RESERVED_NAMES, TOPOLOGIES
-from .machines import NAMED_VARIABLE, describe_machine, discovered_node_name
+from .machines import MAX_LOOKUPS, NAMED_VARIABLE, describe_machine, discovered_node_name
 from .other_inventories import OtherInventories
 lazy from ...module_utils._model.machines import Identity, source_names  # most cluster files have no machines
 lazy from ...module_utils._reconcile.machines import find_machines
@@ -29,8 +29,6 @@ _HOST_NAME = re.compile(r"[A-Za-z0-9_:][A-Za-z0-9_.@:%-]*")
 _LOOKUP = re.compile(r"\b(lookup|query|q)\s*\(")
 _OF_FIRST_SOURCE = ("ansible_port", "inventory_dir", "inventory_file")
 """Ansible sets these from ``HOST:PORT`` and the file's path only in the first inventory that has the host."""
-_MAX_LOOKUPS = 100
-"""How many names of machines are looked up in DNS. The plugin runs in every command of Ansible."""
 
 
 class NamedHosts:
@@ -55,8 +53,8 @@ class NamedHosts:
             return {}
         identities = {node["node_name"]: _identify(node) for node in nodes}
         count = sum(not canonical_ip(names[0]) for names in self._machines.values())
-        found = asyncio.run(find_machines(identities, self._machines, resolves_machines=count <= _MAX_LOOKUPS)).hosts
-        if count > _MAX_LOOKUPS and (unmatched := [node for node, hosts in found.items() if not hosts]):
+        found = asyncio.run(find_machines(identities, self._machines, resolves_machines=count <= MAX_LOOKUPS)).hosts
+        if count > MAX_LOOKUPS and (unmatched := [node for node, hosts in found.items() if not hosts]):
             Display().warning(
                 f"{abbreviate_names(unmatched)}: no inventory host has this name or address, and the inventory has too "
                 f"many names ({count}) to look them up. If such a node runs on one of your hosts, give that host the "

@@ -4,14 +4,11 @@
 """Finds where a topology is defined and where its nodes run, in the words of the user's project."""
 
 import os
-from collections.abc import Callable, Mapping, Sequence
-from functools import cached_property
+from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ...module_utils._io.run_context import read_run_context
-from ...module_utils._model.machines import Identity, match_machines
 from ...module_utils._model.names import abbreviate_names
-from .._inventory.cluster_file import TOPOLOGIES
 from .._inventory.printed_command import shorten_inventory
 from .._inventory.raw_text import is_cluster_file
 from .topology_result import TopologyResult
@@ -25,13 +22,10 @@ class Place(NamedTuple):
 
 
 class Project:
-    """The inventories of a run. ``describe_machines`` is that function, for the run's variables."""
+    """The inventories of a run."""
 
-    def __init__(
-        self, variables: Mapping[str, Any], describe_machines: Callable[[Sequence[str]], Mapping[str, Sequence[str]]]
-    ) -> None:
+    def __init__(self, variables: Mapping[str, Any]) -> None:
         self._variables, self._is_scheduled = variables, read_run_context(variables).is_scheduled
-        self._describe_machines = describe_machines
 
     def locate(self, result: TopologyResult) -> Place:
         own = os.path.realpath(self._variables["hostvars"].raw_get(result.topology).get("topology_file", ""))
@@ -39,18 +33,5 @@ class Project:
         used = (one for one in sources if os.path.realpath(one) == own or not is_cluster_file(one))
         return Place(
             abbreviate_names(shorten_inventory(one, self._is_scheduled) for one in used),
-            {} if result.data["source"]["pods"] else self._match(result),
+            {one["name"]: one["host"] for one in result.data["nodes"] if one["host"]},
         )
-
-    def _match(self, result: TopologyResult) -> dict[str, str]:
-        """Match by names and addresses alone, because a report must not wait for a resolver."""
-        stops = result.data["ok_to_stop"].items()
-        members = {name: Identity(one["hosts"][0], tuple(one["names"])) for name, one in stops if one["hosts"]}
-        matches = match_machines(members, self._machines).items()
-        return {**{name: hosts[0] for name, hosts in matches if len(hosts) == 1}, **result.data["source"]["hosts"]}
-
-    @cached_property
-    def _machines(self) -> dict[str, Identity]:
-        groups = self._variables["groups"]
-        found = self._describe_machines(sorted({*groups["all"]}.difference(groups.get(TOPOLOGIES, ()))))
-        return {host: Identity(names[0], (host, *names)) for host, names in found.items()}

@@ -7,7 +7,8 @@
   selfheal.cluster.role_step:
     step: start
     module: membership
-    has_run: "{{ __playbook_run.pending[inventory_hostname] | default('') == 'hooks' }}"
+    has_run: "{{ __playbook_run.pending[inventory_hostname] | default('run') != 'run' }}"
+    is_delivered: "{{ __playbook_run.pending[inventory_hostname] | default('') == 'other_hooks' }}"
 
 - name: Run any hooks and task files
   ansible.builtin.include_tasks: rest.yml

@@ -17,7 +17,7 @@ __converge_events: >-
 # Whether events may be waiting for on_event. A run that has failed early has no count, and a loop delivers its own events.
 __converge_has_backlog: >-
   {{ 'on_event' in __converge_given and not ansible_check_mode
-     and converge_result.waiting_events | default(1) > 0 and converge_result.on_event_ran is not defined }}
+     and converge_result.waiting_events | default(1) > 0 and not __converge.is_delivered }}
 
 # The added members that on_awaiting_start has to start
 __converge_awaiting: >-

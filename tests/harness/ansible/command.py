@@ -102,6 +102,8 @@ class Ansible:
             "ANSIBLE_HOME": str(home / "ansible"),
             "ANSIBLE_LOCAL_TEMP": str(home / "local"),
             "ANSIBLE_REMOTE_TEMP": str(home / "remote"),
+            # The controller looks up the inventory's host names, which tests invent. The C library then sends no query.
+            "RES_OPTIONS": "attempts:0",
             "ANSIBLE_CALLBACKS_ENABLED": "results_to_file",
             "ANSIBLE_LOAD_CALLBACK_PLUGINS": "1",
             **forked.SETTINGS,

@@ -162,4 +162,4 @@ def test_converge_role_and_plugin_map_events_to_the_same_hook_variables() -> Non
     ],
 )
 def test_converge_role_is_needed_only_if_a_hook_is_configured_for_an_event(result, variables, expected) -> None:
-    assert RoleOptions(variables, variables.get).has_hook_for_events(result) is expected
+    assert RoleOptions(variables, variables.get).has_hook_for_events(result, is_delivered=False) is expected
