@@ -26,6 +26,7 @@ from ..plugin_utils._topology.caller import Caller, Kind
 from ..plugin_utils._topology.definition import TopologyDefinition
 from ..plugin_utils._topology.find import resolve
 from ..plugin_utils._topology.module_defaults import read_module_defaults, with_module_defaults
+lazy from ..plugin_utils._actions.unchanged_diff import print_unchanged_diff
 lazy from ..plugin_utils._actions.user_tasks import check_controller, write_wrappers  # most runs have no hook
 lazy from ..plugin_utils._hooks.located_events import begin_hooks, end_hooks
 lazy from ..plugin_utils._task_files.options import OPTIONS_OF_CHANGES, OPTIONS_OF_TOPOLOGY, next_step_from_options
@@ -167,6 +168,8 @@ class ActionModule(ModuleAction):
         time.sleep(step.get("pause", 0))
         result = step.get("result", {})
         add_hosts(caller, [(arguments, result)])
+        if self._task.diff:
+            print_unchanged_diff(self._task, result)
         return {**step, "changed": False, **{key: result[key] for key in ("changed", "diff") if key in result}}
 
     def _locate_events(self, caller: Caller) -> Result:

@@ -10,8 +10,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Verdict
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner import plan as planner
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE, ChangeBlockers
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 
@@ -36,3 +39,8 @@ def plan(
     absence = replace(absence or AbsenceEvidence(), once_listed=members - guests, only_generated=members - written)
     facts = planner.StoredFacts(gates, absence, recently_pruned)
     return planner.plan(discovery, observation, policy, rules, facts, earlier)
+
+
+def verdicts_of(discovery: Discovery | None, observation: Observation, planned: Plan | None) -> tuple[Verdict, ...]:
+    records = build_records(discovery, observation, planned) if discovery else {}
+    return find_verdicts(records.values(), discovery, observation, planned)

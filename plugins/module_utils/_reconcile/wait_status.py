@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The module's part of ``wait_timeout``: it describes each known node. The action plugin repeats the run."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from .._config.values import parse_duration
@@ -11,9 +11,11 @@ from .._model.errors import OptionError
 from .._model.machines import identify_members
 from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery, Node
 from .._model.options import Topology
+from .._model.plan import KEEP
+from .._model.reasons import NodeState
 from .._model.results import AwaitedNode, WaitStatus
 from .._planner.named_removals import find_members
-from .._results.connected import explain_unconnected, find_mesh_peers
+from .._results.nodes import describe_missing_links
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 
@@ -61,7 +63,7 @@ class WaitReporter:
             if name not in discovery.names:
                 identities.update(identify_members([name], (), before))
         listed = {node.name for node in discovery.nodes if node.state != TERMINATING}
-        causes, named = explain_unconnected(record, names, find_mesh_peers(record)), self._find_named(record)
+        causes, named = _explain_unconnected(record, names), self._find_named(record)
         for name in causes.keys() - discovery.names:
             causes[name] = f"the source does not list it, and {causes[name]}"
         if discovery.status == FAILED:
@@ -90,3 +92,25 @@ class WaitReporter:
             for member in (one for given in given_names for one in find_members(given, observation, known)):
                 named.update((*observation.member_aliases(member), observation.name_in_source(member, known)))
         return named
+
+
+def _explain_unconnected(record: RunRecord, names: Iterable[str]) -> dict[str, str]:
+    """Return the cause for each of these nodes that is not a connected member.
+
+    A member of a mesh also waits for its links to the nodes that are apart, because its island may be the wrong one.
+    """
+    nodes, observation = record.nodes, record.observation
+    views = {} if observation.member_table or observation.is_full_mesh else observation.views
+    left_alone = (name for name, one in nodes.items() if one.step and one.step.kind == KEEP)
+    peers = {name for name, one in nodes.items() if one.listed and name in views}.difference(left_alone)
+    causes = {}
+    for name in names:
+        if not (one := nodes.get(name)):
+            causes[name] = "no member lists it"
+        elif one.failure:
+            causes[name] = one.failure.reason
+        elif one.defect:
+            causes[name] = (one.problem if one.problem and one.state == NodeState.JOINING else one.defect).reason
+        elif lacking := describe_missing_links(name, peers, views):
+            causes[name] = lacking
+    return causes

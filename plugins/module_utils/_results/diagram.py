@@ -6,10 +6,11 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from .._model.graph import find_connected_groups
-from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, EmbeddedDatabaseReport, MemberTable
+from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberTable
 from .._model.names import natural_sorted
 from .._model.observation import Observation, View
-from .._model.plan import Plan
+from .._model.reasons import NodeState
+from .nodes import NodeRecord
 
 MAX_MATRIX_SIZE = 40
 """The maximum number of members in a link matrix. A larger mesh is summarised by island."""
@@ -18,12 +19,13 @@ _BOTH, _ONE_END, _NONE, _UNKNOWN, _SELF = "●", "◐", "·", "?", " "
 STATE_WORDS = {RUNS: "running", SILENT: "unresponsive", DEAD: "down", UNSTARTED: "not started"}
 
 
-def draw_mesh_diagram(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
-    """Draw a mesh: a heading, then one line per node with its links and problems, by connected group.
+def draw_mesh_diagram(topology: str, nodes: Mapping[str, NodeRecord], observation: Observation) -> list[str]:
+    """Draw a mesh: a heading, then one line per node with its links and its state, by connected group.
 
     :returns: lines without newlines. ``●``: every end that responded lists the link. ``◐``: only one of the two ends
     lists the link. ``·``: neither end lists the link. ``?``: neither end responded.
     """
+    desired = {name for name, one in nodes.items() if one.listed}
     names = desired | observation.members
     groups = [list(island) for island in find_connected_groups(observation.views, names)]
     unseen = sorted(names - {name for group in groups for name in group})
@@ -32,30 +34,21 @@ def draw_mesh_diagram(topology: str, desired: frozenset[str], observation: Obser
         f"{len(groups)} {'island' if len(groups) == 1 else 'islands'}"
     )
     if len(names) > MAX_MATRIX_SIZE:
-        return [heading, *_summary_lines(groups, unseen, desired, observation)]
-    return [heading, *_matrix_lines([*groups, *([unseen] if unseen else [])], desired, observation)]
+        return [heading, *_summary_lines(groups, unseen, nodes, observation)]
+    return [heading, *_matrix_lines([*groups, *([unseen] if unseen else [])], nodes, observation)]
 
 
-def draw_table_diagram(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
-    """Draw a member table: a heading, then one line per node with its role and state.
-
-    Figures that change with every write are omitted.
-
-    :param predicted: the actions that check mode predicts.
-    """
-    table = observation.member_table
-    changes = (*predicted.prunes, *predicted.connects)
-    planned = {one.node: one.operation.infinitive if one.operation else one.kind for one in changes}
-    rows = []
-    for name in natural_sorted({*desired, *(table.by_name if table else ())}):
-        remarks = list(_describe_member_problems(name, desired, observation))
-        if name in planned:
-            remarks.append(f"would {planned[name]} {name}")
+def draw_table_diagram(topology: str, nodes: Mapping[str, NodeRecord], observation: Observation) -> list[str]:
+    """Draw a member table: a heading, then one line per node with its role, and its state unless that is ``member``."""
+    table, rows = observation.member_table, []
+    for name in natural_sorted(nodes):
+        role = table.member_role(table.by_name[name]) if table and name in table.by_name else ""
+        remarks = filter(None, (role, _describe_node(name, nodes, observation)))
         rows.append((_display_name(name, table), ", ".join(remarks)))
     width = max((len(name) for name, _remarks in rows), default=0)
     quorum = f", quorum {table.quorum}" if table and table.has_votes else ""
     members = f"{len(table.entries)} members{quorum}" if table else "no member list"
-    heading = f"{topology}: {len(desired)} desired, {members}"
+    heading = f"{topology}: {sum(bool(one.listed) for one in nodes.values())} desired, {members}"
     return [heading, "", *(f"  {name:<{width}}  {remarks}".rstrip() for name, remarks in rows)]
 
 
@@ -65,32 +58,18 @@ def _display_name(name: str, table: MemberTable | None) -> str:
     return table.details[name].display_name or name
 
 
-def _describe_member_problems(name: str, desired: frozenset[str], observation: Observation) -> Iterator[str]:
-    table = observation.member_table
-    if table and name in table.by_name:
-        yield table.member_role(table.by_name[name])
-        yield STATE_WORDS[table.by_name[name].state]
-    else:
-        yield from ["not a member"] if table else []
-        yield from ["unreachable"] if name in observation.unreachable else []
-    if name not in desired:
-        yield "not desired"
-    if name in observation.embedded_database_reports:
-        yield from _describe_partitions(observation.embedded_database_reports[name])
-
-
-def _matrix_lines(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
+def _matrix_lines(groups: Sequence[Sequence[str]], nodes: Mapping[str, NodeRecord], observation: Observation) -> Iterator[str]:
     order = [name for group in groups for name in group]
     width = max((len(name) for name in order), default=0)
     for group in groups:
         yield ""
         for name in group:
             marks = " ".join(_link_symbol(name, peer, observation.views) for peer in order)
-            yield f"  {name:<{width}}  {marks}  {_describe_node_problems(name, desired, observation)}".rstrip()
+            yield f"  {name:<{width}}  {marks}  {_describe_node(name, nodes, observation)}".rstrip()
 
 
 def _summary_lines(
-    groups: Sequence[Sequence[str]], unseen: Sequence[str], desired: frozenset[str], observation: Observation
+    groups: Sequence[Sequence[str]], unseen: Sequence[str], nodes: Mapping[str, NodeRecord], observation: Observation
 ) -> Iterator[str]:
     for number, group in enumerate(groups, start=1):
         views, everyone = observation.views, frozenset(group)
@@ -99,7 +78,7 @@ def _summary_lines(
         ]
         yield f"  island {number}: {len(group)} members, {len(complete)} of them list all the others ({group[0]}, …)"
     for name in [*(name for group in groups for name in group), *unseen]:
-        remark = _describe_node_problems(name, desired, observation)
+        remark = _describe_node(name, nodes, observation)
         if remark:
             yield f"  {name}  {remark}"
 
@@ -115,24 +94,9 @@ def _link_symbol(name: str, peer: str, views: Mapping[str, View]) -> str:
     return _ONE_END if any(listed) else _NONE
 
 
-def _describe_node_problems(name: str, desired: frozenset[str], observation: Observation) -> str:
-    remarks = []
-    if name not in desired:
-        remarks.append("not desired")
-    if name in observation.unreachable:
-        remarks.append("unreachable")
-    if name in observation.views and observation.views[name].stopping:
-        remarks.append("stopping")
-    if name in observation.down:
-        remarks.append("down")
-    if name in observation.embedded_database_reports:
-        remarks += [
-            observation.embedded_database_reports[name].system.name,
-            *_describe_partitions(observation.embedded_database_reports[name]),
-        ]
+def _describe_node(name: str, nodes: Mapping[str, NodeRecord], observation: Observation) -> str:
+    remarks = [nodes[name].state.value] if name in nodes and nodes[name].state != NodeState.MEMBER else []
+    if report := observation.embedded_database_reports.get(name):
+        remarks.append(report.system.name)
+        remarks += [f"partitioned from {', '.join(sorted(report.partitions))}"] if report.partitions else []
     return ", ".join(remarks)
-
-
-def _describe_partitions(table: EmbeddedDatabaseReport) -> Iterator[str]:
-    if table.partitions:
-        yield f"partitioned from {', '.join(sorted(table.partitions))}"

@@ -66,11 +66,6 @@ def refusal_findings(plan: Plan) -> list[Finding]:
     )
 
 
-def guest_findings(plan: Plan) -> list[Finding]:
-    guests = (one for one in plan.actions if one.reason == Reason.GUEST)
-    return group_findings(Finding(one.detail, Code.GUESTS, nodes=(one.node,)) for one in guests)
-
-
 def refusal_causes(plan: Plan) -> list[RefusalCause]:
     return [
         {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": one.reason}
@@ -241,7 +236,7 @@ def findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
             return one.cause in causes_of_refusals
         return is_about_broken_link(one) or is_repeated_by_refusal(one, foreign)
 
-    return (one for one in findings if not (one.is_fatal or one.code == Code.BUSY or is_repeated(one)))
+    return (one for one in findings if not (one.is_fatal or one.code in (Code.BUSY, Code.APART) or is_repeated(one)))
 
 
 def _follows_from_unreachable_nodes(finding: Finding, unreachable: Mapping[str, Finding]) -> bool:

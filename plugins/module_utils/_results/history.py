@@ -13,12 +13,14 @@ from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason, Verdict
-from .._model.results import Identities, MembershipResult, NodePairResult, RunEvent, Step, StoredEvent, TimedEvent
+from .._model.results import Identities, MembershipResult, NodePairResult, NodeResult, RunEvent, Step, StoredEvent, TimedEvent
 from .._model.roster import LEFT
+from .counts import count_nodes
 from .events import LASTING_EVENTS, Emit, add_timestamp, build_event
 from .findings import describe_finding, findings_to_warn_of
 from .identities import merge_identities
 from .module_results import membership_result
+from .node_results import merge_nodes
 from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
 
 _REPEAT_INTERVAL = 3600.0
@@ -57,6 +59,7 @@ class LoopHistory:
         self._diff_before: str | None = None
         self._connected: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
         self._pruned: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
+        self._nodes: list[NodeResult] = []
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
         self._identities: Identities = {"added": {}, "removed": {}}
@@ -116,6 +119,8 @@ class LoopHistory:
         self._connected.extend(done["connected"])
         self._pruned.extend(done["pruned"])
         self._steps.extend(done["steps"])
+        if self._last is done:
+            self._nodes = merge_nodes(self._nodes, done["nodes"], self._pruned)
         self._counts[CONNECT] += len(done["connected"])
         self._counts[PRUNE] += len(done["pruned"])
         self._emit_changes()
@@ -141,12 +146,12 @@ class LoopHistory:
 
     @property
     def status_text(self) -> str:
-        """The verdict and the number of responding nodes, in a few words."""
+        """The verdict and the number of connected nodes, in a few words."""
         last = self._last or membership_result(self.record)
         if not last["verdict"]:
             return "no verdict yet"
-        answering = len(set(last["desired"]) - last["unreachable_nodes"].keys())
-        nodes = f", {answering} of {len(last['desired'])} nodes answer" if last["desired"] else ""
+        connected, expected = count_nodes(last["nodes"])
+        nodes = f", {connected} of {expected} connected" if expected else ""
         return f"{last['verdict']}{nodes}{', paused' if self._pause else ''}"
 
     @property
@@ -161,6 +166,7 @@ class LoopHistory:
         return {
             **last,
             "changed": self._has_changed,
+            "nodes": self._nodes,
             "connected": connected,
             "pruned": pruned,
             "steps": list(self._steps),

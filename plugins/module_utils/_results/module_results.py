@@ -8,8 +8,8 @@ from typing import cast
 
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
 from .._model.nodes import Discovery
-from .._model.plan import KEEP, Action, Plan
-from .._model.reasons import Reason
+from .._model.plan import Action, Plan
+from .._model.reasons import NodeState, Reason, Verdict
 from .._model.results import (
     CommonModuleResultKeys,
     Diff,
@@ -25,7 +25,7 @@ from .._model.results import (
     Step,
     VerdictEvent,
 )
-from .connected import find_extra, find_missing
+from .diagram import draw_mesh_diagram, draw_table_diagram
 from .events import utc_now
 from .findings import (
     findings_to_result,
@@ -33,7 +33,7 @@ from .findings import (
     refusal_causes,
 )
 from .identities import identify_changed_nodes
-from .node_results import nodes_to_result
+from .node_results import format_states, nodes_to_result
 from .record import MAX_ENTRIES, RunRecord, step_to_result
 lazy from .._model.machines import Identity
 lazy from .._rules.stopping import StopDecision
@@ -84,10 +84,10 @@ def membership_result(record: RunRecord) -> MembershipResult:
     plan = record.plan or Plan()
     actions = record.predicted or Plan((*record.changes.connected, *record.changes.pruned))
     events = [] if record.check_mode else [*record.events.build_events(), *_verdict_change_events(record)]
-    nodes = (record.discovery or _NOT_QUERIED).nodes
+    nodes, changes = (record.discovery or _NOT_QUERIED).nodes, record.attribute_actions(record.predicted)
     return {
         "changed": bool(actions.connects or actions.prunes or record.changes.is_partial),
-        **_build_common_result(record, plan, record.attribute_actions(record.predicted)),
+        **_build_common_result(record, plan, changes),
         "connected": [_link_to_dict(action) for action in actions.connects],
         "pruned": [_link_to_dict(action) for action in actions.prunes],
         "steps": _planned_steps(record.predicted) if record.predicted else list(record.changes.steps),
@@ -97,7 +97,7 @@ def membership_result(record: RunRecord) -> MembershipResult:
         "rounds": record.rounds,
         "unknown_names": record.extras.unknown_names,
         "waiting_events": record.extras.waiting_events,
-        "diff": _build_diff(record),
+        "diff": _build_diff(record, changes),
     }
 
 
@@ -117,20 +117,23 @@ def _verdict_change_events(record: RunRecord) -> Iterator[RunEvent]:
 
 
 def _build_common_result(record: RunRecord, plan: Plan, actions: Mapping[str, str]) -> CommonModuleResultKeys:
-    discovery = record.discovery or _NOT_QUERIED
+    discovery, nodes, verdicts = record.discovery or _NOT_QUERIED, record.nodes.values(), record.applicable_verdicts
+    has_plan = record.plan is not None and Verdict.DISCOVERY_FAILED not in verdicts
+    is_unfinished = record.changes.is_under_way or any(one.is_faulty for one in nodes)
+    draw = draw_table_diagram if record.has_member_table else draw_mesh_diagram
     return {
         "nodes": nodes_to_result(record, actions),
         "time": utc_now(),
-        "verdict": record.verdict,
-        "verdict_reasons": list(record.applicable_verdicts),
-        "converged": record.plan is not None and plan.converged and not record.changes.is_under_way,
+        "verdict": next(iter(verdicts), None),
+        "verdict_reasons": list(verdicts),
+        "converged": has_plan and plan.converged and not is_unfinished,
         "status": discovery.status,
         "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [record.lock_held_message])],
-        "desired": sorted(discovery.names),
-        "not_ready": [action.node for action in plan.actions_of_kind(KEEP) if action.reason == Reason.NOT_READY],
+        "desired": [one.name for one in nodes if one.listed],
+        "not_ready": [one.name for one in nodes if one.step and one.step.reason == Reason.NOT_READY],
         "members": list(record.members),
-        "missing": find_missing(record),
-        "extra": find_extra(record),
+        "missing": [one.name for one in nodes if one.listed and one.state not in (NodeState.MEMBER, NodeState.LEAVING)],
+        "extra": [one.name for one in nodes if one.listed is False and one.name in plan.managed],
         "views": _peer_lists_by_member(record),
         "islands": [list(island) for island in record.islands],
         "refused": [
@@ -145,10 +148,10 @@ def _build_common_result(record: RunRecord, plan: Plan, actions: Mapping[str, st
         "refusal_causes": refusal_causes(plan),
         "removable": record.extras.removable,
         "overrides": list(map(override_to_result, record.extras.overrides)),
-        "unreachable_nodes": {name: why.reason for name, why in sorted(record.observation.unreachable.items())},
         "findings": findings_to_result(record.topology, record.findings, record.context),
+        "unreachable_nodes": {one.name: one.failure.reason for one in nodes if one.failure},
         "timings": record.phases.timings,
-        "picture": record.draw_diagram(record.observation),
+        "picture": draw(record.topology, record.nodes, record.observation),
         "keeps_table": record.has_member_table,
         "table": _member_table_to_dict(record.observation.member_table),
         "memory": record.extras.state_summary or _NO_STATE,
@@ -166,15 +169,12 @@ def _peer_lists_by_member(record: RunRecord) -> dict[str, list[str]]:
     return lists
 
 
-def _build_diff(record: RunRecord) -> Diff:
-    after = record.observation
-    if record.predicted and record.rules and not record.has_member_table:
-        after = record.rules.predict_observation(record.predicted, after)
+def _build_diff(record: RunRecord, actions: Mapping[str, str]) -> Diff:
     return {
         "before_header": record.topology,
         "after_header": record.topology,
-        "before": _join_lines(record.before or []),
-        "after": _join_lines(record.draw_diagram(after, record.predicted)),
+        "before": format_states(record.nodes_before or record.nodes),
+        "after": format_states(record.nodes, actions if record.check_mode else None),
     }
 
 
@@ -229,7 +229,3 @@ def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
 
 def _link_to_dict(action: Action) -> NodePairResult:
     return {"observer": action.observer, "node": action.node}
-
-
-def _join_lines(lines: list[str]) -> str:
-    return "".join(f"{line}\n" for line in lines)

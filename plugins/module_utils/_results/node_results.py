@@ -3,14 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns the records of the nodes into the result key ``nodes``, and into the text that ``--diff`` compares."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from .._model.findings import Code, Finding
 from .._model.nodes import node_host
 from .._model.plan import CONNECT, PRUNE, REFUSE
 from .._model.reasons import GOOD_STATES, NodeState
-from .._model.results import NodeProblem, NodeResult
+from .._model.results import NodePairResult, NodeProblem, NodeResult
 from .findings import describe_finding
 from .nodes import NodeRecord
 from .record import RunRecord
@@ -61,8 +61,6 @@ def _problem_to_result(problem: Finding) -> NodeProblem:
 
 def _find_start_of_state(node: NodeRecord, record: RunRecord) -> str | None:
     times, summary = record.extras.node_times, record.extras.state_summary
-    if node.state == NodeState.REMOVED:
-        return times.lost.get(node.name)
     if node.listed is False:
         return summary["missing"].get(node.name) if summary else None
     if node.state in GOOD_STATES:
@@ -70,10 +68,23 @@ def _find_start_of_state(node: NodeRecord, record: RunRecord) -> str | None:
     return None if node.state in (NodeState.LEAVING, NodeState.UNKNOWN) else times.lost.get(node.name)
 
 
+def merge_nodes(
+    earlier: Iterable[NodeResult], later: Iterable[NodeResult], pruned: Iterable[NodePairResult]
+) -> list[NodeResult]:
+    """Return the later run's nodes with the actions of both runs, and the removed nodes that ``pruned`` still has."""
+    old, names = {one["name"]: one for one in earlier if one["action"]}, {one["node"] for one in pruned}
+    merged = {name: one for name, one in old.items() if one["state"] == NodeState.REMOVED and name in names}
+    for one in later:
+        action = one["action"] or old.get(one["name"], one)["action"]
+        merged[one["name"]] = {**one, "action": action}
+    return [merged[name] for name in sorted(merged)]
+
+
 def format_states(records: Mapping[str, NodeRecord], predicted: Mapping[str, str] | None = None) -> str:
     """Return one line for each node, with its state.
 
-    :param predicted: in check mode, the action for each node. The lines then show the outcome, and the refused steps.
+    :param predicted: in check mode, the action for each node. The lines then show the outcome, and why a
+        removal has to wait.
     """
     lines = []
     for name, one in records.items():
@@ -82,7 +93,7 @@ def format_states(records: Mapping[str, NodeRecord], predicted: Mapping[str, str
             continue
         if action == CONNECT:
             text = NodeState.MEMBER if one.state in _AWAIT_STEP and not one.failure else f"{text}, would be connected"
-        elif predicted is not None and one.state in _AWAIT_STEP and one.problem and not one.listed:
+        elif predicted is not None and one.state == NodeState.LEAVING and one.problem and not one.listed:
             text += f": {one.problem.reason}"
         lines.append(f"{name}: {text}\n")
     return "".join(lines)

@@ -18,7 +18,7 @@ from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Disc
 from .._model.observation import Observation, Unreachable, View
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
 from .._model.reasons import FAULTY_STATES, NodeState, Reason
-from .islands import Islands, links_to_report
+from .islands import links_to_report
 from .roster import is_reported_down
 
 _STOPPED = (Code.NOT_RUNNING, Code.PORT_CLOSED)
@@ -27,6 +27,7 @@ _MAY_RUN = (Code.UNRESPONSIVE, Code.PORT_FORWARD_FAILED)
 """The failures that come from a process which hangs, or from the way to the node."""
 _KEPT = (Reason.PROTECTED, Reason.OUT_OF_SCOPE)
 _NOT_READ = Finding("the run ended before it had read the cluster", Code.NOT_QUERIED)
+_STOPPING = Finding("it is shutting down", Reason.TERMINATING)
 _REPORTED_DOWN = Finding("the members report that it is down", Code.UNREACHABLE)
 
 type _Judgement = tuple[NodeState, Finding | None]
@@ -38,6 +39,8 @@ class NodeRecord(NamedTuple):
     ``source``: the node's entry in the source.
     ``step``: the plan's first decision about the node.
     ``failure``: why the node could not be queried.
+    ``island``: the number of the node's group of linked nodes, if it is in one.
+    ``defect``: why the node is not a working member, whether or not it should be one.
     """
 
     name: str
@@ -48,6 +51,8 @@ class NodeRecord(NamedTuple):
     source: Node | None = None
     step: Action | None = None
     failure: Unreachable | None = None
+    island: int | None = None
+    defect: Finding | None = None
 
     @property
     def is_ready(self) -> bool:
@@ -77,13 +82,15 @@ def build_records(
     for name in sorted(cluster.names):
         source = cluster.sources.get(name)
         listed = True if source else False if discovery.status == COMPLETE else None
-        state, problem = cluster.judge(name, listed)
+        as_wanted = cluster.judge_as_wanted(name)
+        state, problem = cluster.judge(name, listed, as_wanted)
         if name in in_maintenance and state not in (NodeState.MEMBER, NodeState.KEPT):
             state, problem = NodeState.MAINTENANCE, Finding("the node is in maintenance", Reason.MAINTENANCE)
         member = name in cluster.members if observation.peer_lists else None
         problem = problem and replace(problem, nodes=(name,))
         step, failure = cluster.steps.get(name), observation.unreachable.get(name)
-        records[name] = NodeRecord(name, state, listed, member, problem, source, step, failure)
+        details = source, step, failure, cluster.islands.get(name), as_wanted[1]
+        records[name] = NodeRecord(name, state, listed, member, problem, *details)
     return records
 
 
@@ -104,26 +111,26 @@ class _Cluster:
         left_alone = (name for name, step in self.steps.items() if step.kind == KEEP)
         self._peers = (discovery.names or self.names).intersection(views).difference(left_alone)
         self._lacking: Mapping[str, Set[str]] = {}
+        groups = find_connected_groups(links_to_report(observation), plan.managed or self.names)
+        self.islands = {name: number for number, group in enumerate(groups) for name in group}
         if self._table:
             self.members = frozenset(self._table.by_name)
         elif observation.is_full_mesh and views:
             self.members = observation.members
         else:
-            islands = find_connected_groups(links_to_report(observation), plan.managed or self.names)
-            island = frozenset(max(islands, key=lambda one: len(self._peers.intersection(one)), default=()))
-            outside_scope = self.names - plan.managed if plan.managed else frozenset()
-            self.members = island.union(
-                *(views[name].connected_peers & outside_scope for name in island & views.keys())
-            )
+            island = frozenset(max(groups, key=lambda one: len(self._peers.intersection(one)), default=()))
+            unmanaged = self.names - plan.managed if plan.managed else frozenset()
+            self.members = island.union(*(views[name].connected_peers & unmanaged for name in island & views.keys()))
             self._lacking = _blame_missing_links(self._peers & island, observation)
         silent = sum(one.code in NO_ANSWER_CODES and not _has_stopped(one) for one in observation.unreachable.values())
         self._may_be_cut_off = silent > len(observation.peer_lists)  # on the small side of a partition
 
-    def judge(self, name: str, listed: bool | None) -> _Judgement:
-        source, step, view = self.sources.get(name), self.steps.get(name), self._observation.views.get(name)
+    def judge(self, name: str, listed: bool | None, as_wanted: _Judgement) -> _Judgement:
+        """Return a node's state and problem, given what the source and the plan say about it."""
+        source, step = self.sources.get(name), self.steps.get(name)
         entry = self._table.by_name.get(name) if self._table else None
-        if (source and source.state == TERMINATING) or (view and view.stopping):
-            return NodeState.LEAVING, Finding("the node is shutting down", Reason.TERMINATING)
+        if (source and source.state == TERMINATING) or as_wanted[0] == NodeState.LEAVING:
+            return NodeState.LEAVING, _STOPPING
         if step and step.reason == Reason.GUEST:
             return NodeState.GUEST, Finding(step.detail, Code.GUESTS)
         if (step and step.reason in _KEPT) or (listed is False and not step):
@@ -132,7 +139,7 @@ class _Cluster:
             return NodeState.KEPT, None
         if listed is False and step:
             return NodeState.LEAVING, _explain_step(step)
-        state, problem = self._judge_wanted_node(name)
+        state, problem = as_wanted
         if state == NodeState.DOWN and not listed:
             return NodeState.UNREACHABLE, problem
         if state == NodeState.MEMBER or not (source and source.state == NOT_READY):
@@ -148,10 +155,13 @@ class _Cluster:
             return state, problem
         return NodeState.JOINING, why or (_explain_step(step) if step else problem)
 
-    def _judge_wanted_node(self, name: str) -> _Judgement:
+    def judge_as_wanted(self, name: str) -> _Judgement:
+        """Return the state and the problem that a node would have if the source listed it as ready."""
         observation, step = self._observation, self.steps.get(name)
         why = observation.unreachable.get(name)
         entry = self._table.by_name.get(name) if self._table else None
+        if name in observation.views and observation.views[name].stopping:
+            return NodeState.LEAVING, _STOPPING
         if (why and why.code == Code.NOT_QUERIED) or not (why or observation.peer_lists):
             return NodeState.UNKNOWN, why or _NOT_READ
         if why and why.code not in NO_ANSWER_CODES:
@@ -233,12 +243,12 @@ def describe_missing_links(name: str, peers: Set[str], views: Mapping[str, View]
     return f"it has no link to {abbreviate_names(unlinked)}" if unlinked else ""
 
 
-def attribute_actions(actions: Sequence[Action], before: Mapping[str, NodeRecord], islands: Islands) -> dict[str, str]:
+def attribute_actions(actions: Sequence[Action], before: Mapping[str, NodeRecord]) -> dict[str, str]:
     """Return ``connect`` or ``prune`` for each node that these steps change.
 
     A link changes the end that was apart, and with it the rest of that node's island.
 
-    :param before: the records before the steps. ``islands`` are of the same observation.
+    :param before: the records before the steps.
     """
 
     def select(names: Iterable[str | None], state: NodeState) -> set[str]:
@@ -248,7 +258,6 @@ def attribute_actions(actions: Sequence[Action], before: Mapping[str, NodeRecord
     apart, members = select(before, NodeState.APART), select(before, NodeState.MEMBER)
     joined = apart.intersection(one.observer for one in links)
     joined.update(one.node for one in links if not (one.node in members and one.observer in apart))
-    for island in islands:
-        if members.isdisjoint(island) and not joined.isdisjoint(island):
-            joined |= apart.intersection(island)
+    islands = {before[name].island for name in joined & apart} - {None, *(before[name].island for name in members)}
+    joined.update(name for name in apart if before[name].island in islands)
     return {**{one.node: PRUNE for one in actions if one.kind == PRUNE}, **dict.fromkeys(joined, CONNECT)}

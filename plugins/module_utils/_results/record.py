@@ -31,14 +31,12 @@ from .._model.results import (
 )
 from .._planner.obstacles import Override
 from .._rules.base import Rules
-from .diagram import draw_mesh_diagram, draw_table_diagram
 from .events import Emit, EventCollector
 from .findings import (
     describe_finding,
     discovery_findings,
     format_warnings,
     group_findings,
-    guest_findings,
     refusal_findings,
     step_finding,
     unreachable_findings,
@@ -54,6 +52,8 @@ MAX_ENTRIES = 1000
 
 FLAPPING_REASONS = (Reason.NOT_YET, Reason.SAMPLES)
 """The refusal reasons that can come and go with each answer from the source."""
+_OF_NODES = (Code.APART, Code.GUESTS)
+"""The codes of the findings that only the records of the nodes have."""
 
 
 class PreviousRunEndState(NamedTuple):
@@ -113,7 +113,7 @@ class RunRecord:
     ``phases``, ``changes``: how long each phase took, and what the run has done to the cluster.
     ``sightings``: the first observation, and the latest, which may be from while the cluster settles.
     ``stored_events``: the events that follow from a comparison with the stored state.
-    ``before``: the diagram of the first observation.
+    ``nodes_before``: the records of the nodes in the first observation.
     ``predicted``: in check mode, what a real run would do.
     ``lock_holder``: the other run that is changing the cluster.
     ``harm``: a message for each step that made the cluster worse. The run fails with them.
@@ -155,7 +155,6 @@ class RunRecord:
         self.plan: Plan | None = None
         self.islands: Islands = ()
         self.rules: Rules | None = None
-        self.before: list[str] | None = None
         self.predicted: Plan | None = None
         self.harm: list[str] = []
         self.lock_holder: str | None = None
@@ -167,7 +166,6 @@ class RunRecord:
         self.overdue: Mapping[str, str] = {}
         self.find_in_maintenance: Callable[[Discovery, Observation], Set[str]] = lambda *_seen: frozenset()
         self.nodes_before: Mapping[str, NodeRecord] | None = None
-        self._islands_before: Islands = ()
         self._nodes: tuple[Sequence[object], Mapping[str, NodeRecord]] = (None, None, None), {}
         self.verdict_before = earlier.verdict
         self._findings: dict[Finding, None] = {}
@@ -191,9 +189,9 @@ class RunRecord:
     def attribute_actions(self, steps: Plan | None = None) -> dict[str, str]:
         """Return ``connect`` or ``prune`` for each node that the steps change. The default is the run's own steps."""
         if steps:
-            return attribute_actions(steps.actions, self.nodes, self.islands)
+            return attribute_actions(steps.actions, self.nodes)
         made = (*self.changes.connected, *self.events.rejoins.values(), *self.changes.pruned)
-        return attribute_actions(made, self.nodes_before or {}, self._islands_before)
+        return attribute_actions(made, self.nodes_before or {})
 
     @property
     def step_findings(self) -> list[Finding]:
@@ -211,10 +209,8 @@ class RunRecord:
         self.overdue = {} if rules.is_mesh else self.describe_overdue(self.sightings[-1])
         if self.overdue:
             self.plan = replace(plan, blockers=(*plan.blockers, *self.overdue.values()))
-        if self.before is None:
-            self.before = self.draw_diagram(observation)
         if self.nodes_before is None:
-            self.nodes_before, self._islands_before = self.nodes, self.islands
+            self.nodes_before = self.nodes
         if self.verdict_before is None:
             self.verdict_before = self.verdict
         if self._on_observation:
@@ -395,7 +391,7 @@ class RunRecord:
         return [
             *group_findings(found),
             *refusals,
-            *guest_findings(plan),
+            *group_findings(one.problem for one in self.nodes.values() if one.problem and one.problem.code in _OF_NODES),
             *group_findings(plan.broken_links),
             *(replace(one, is_fatal=self._is_unreachable_node_fatal) for one in unreachable),
         ]
@@ -414,10 +410,10 @@ class RunRecord:
     def applicable_verdicts(self) -> Sequence[str]:
         """All verdicts that apply, the main verdict first; empty if the run ended before its source answered."""
         verdicts = find_verdicts(
+            self.nodes.values(),
             self.discovery,
             self.observation,
             self.plan,
-            self.islands,
             self.changes.is_under_way,
             self.changes.has_failed,
         )
@@ -452,12 +448,6 @@ class RunRecord:
     @property
     def has_member_table(self) -> bool:
         return bool(self.rules and self.rules.keeps_table)
-
-    def draw_diagram(self, observation: Observation, predicted: Plan | None = None) -> list[str]:
-        desired = self.discovery.names if self.discovery else frozenset()
-        if self.has_member_table:
-            return draw_table_diagram(self.topology, desired, observation, predicted or Plan())
-        return draw_mesh_diagram(self.topology, desired, observation)
 
 
 def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:

@@ -3,11 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Computes the verdict: a one-word summary of a cluster's health, shown in every result and report."""
 
-from .._model.nodes import FAILED, READY, Discovery
+from collections.abc import Collection
+
+from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Plan
 from .._model.reasons import Reason, Verdict
-from .islands import Islands
+from .nodes import NodeRecord
 
 _IN_PROGRESS = frozenset({Reason.AWAITING_START, Reason.UNKNOWN})
 """The refusal reasons that clear when a change in progress finishes."""
@@ -15,15 +17,16 @@ _CLEAR_WITH_TIME = frozenset({Reason.NOT_YET, Reason.UNCONFIRMED})
 
 
 def find_verdicts(
+    nodes: Collection[NodeRecord],
     discovery: Discovery | None,
     observation: Observation,
     plan: Plan | None,
-    islands: Islands,
     under_way: bool = False,
     has_failed: bool = False,
 ) -> tuple[Verdict, ...]:
     """Return all health verdicts that apply, highest priority first, or none if the cluster was not observed.
 
+    :param nodes: the records. The other arguments supply only the facts about the whole cluster.
     :param plan: the actions still outstanding after the run, or None if no plan was made.
     :param under_way: whether an action of the run is pending or has an unknown outcome.
     :param has_failed: whether an action of the last round failed, so that the change is not progressing.
@@ -34,14 +37,14 @@ def find_verdicts(
         return ()
     answered = bool(observation.peer_lists)
     is_locked_out = not answered and any(why.lacks_quorum for why in observation.unreachable.values())
-    has_fault = _is_discovery_partial_or_node_unreachable(discovery, observation) or _has_voter_down(observation)
+    has_fault = discovery.is_faulty or any(one.is_faulty for one in nodes) or _has_voter_down(observation)
     is_changing = _is_change_in_progress(plan, observation) or (not has_fault and _is_only_draining(plan))
     holds = {
         Verdict.NO_NODE_ANSWERS: bool(discovery.nodes and observation.unreachable) and not (answered or is_locked_out),
         Verdict.EMPTY: not discovery.nodes,
         Verdict.PARTITIONED: answered and _is_partitioned(observation, plan),
         Verdict.NO_QUORUM: is_locked_out or (answered and _lacks_quorum(observation)),
-        Verdict.SPLIT: answered and _is_cluster_split(discovery, islands),
+        Verdict.SPLIT: answered and _is_split(nodes),
         Verdict.CHANGING: under_way or (is_changing and not has_failed),
         Verdict.NOT_WHOLE: has_fault or not plan.converged,
     }
@@ -82,17 +85,6 @@ def _is_only_draining(plan: Plan) -> bool:
     return bool(outstanding) and not plan.blockers and all(action.is_draining for action in outstanding)
 
 
-def _is_cluster_split(discovery: Discovery, islands: Islands) -> bool:
-    """Return True if the ready nodes form several disconnected groups.
-
-    Nodes that are not ready are ignored, because they may not have joined yet.
-    """
-    ready = frozenset(node.name for node in discovery.nodes if node.state == READY)
-    return sum(1 for island in islands if not ready.isdisjoint(island)) > 1
-
-
-def _is_discovery_partial_or_node_unreachable(discovery: Discovery, observation: Observation) -> bool:
-    """Return True if the discovery is partial or a ready node is unreachable."""
-    return discovery.is_faulty or any(
-        node.state == READY and node.name in observation.unreachable for node in discovery.nodes
-    )
+def _is_split(nodes: Collection[NodeRecord]) -> bool:
+    """Return True if the ready nodes form several disconnected groups. Other nodes may not have joined yet."""
+    return len({one.island for one in nodes if one.is_ready} - {None}) > 1

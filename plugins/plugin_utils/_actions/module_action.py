@@ -48,6 +48,7 @@ lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loop
 lazy from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
 lazy from .._monitor.task_reporter import TaskReporter
 lazy from .node_hosts import add_hosts  # a discovery has no records
+lazy from .unchanged_diff import print_unchanged_diff
 lazy from .waiting import run_until_connected  # most tasks do not wait
 
 type Result = dict[str, Any]
@@ -171,6 +172,8 @@ class ModuleAction(ActionBase):
             _warn_of_skipped_hooks(job.topology)
         if not self._task.no_log:
             print_debug_log(result)
+        if self._task.diff:
+            print_unchanged_diff(self._task, result)
         return result
 
     def _call(self, job: Job, log_file: str | None, arguments: dict[str, Any]) -> Result:

@@ -25,6 +25,7 @@ from ...module_utils._model.results import AwaitedNode, WaitStatus
 from ...module_utils._reconcile.runs import match_fail_on
 from ...module_utils._reconcile.wait_status import REPEATED, WAIT_STATUS, parse_wait_timeout
 from ...module_utils._results.identities import merge_identities
+from ...module_utils._results.node_results import merge_nodes
 from ...module_utils._results.record import MAX_ENTRIES
 from .._runner.event_tail import print_to_stderr
 from .._runner.interruption import is_interrupted
@@ -213,6 +214,7 @@ def _add_results(earlier: Result, later: Result) -> Result:
     }
     for key in ("connected", "pruned", "steps", "events"):
         total[key] = [*lasting[key], *later.get(key, ())][-MAX_ENTRIES:]
+    total["nodes"] = merge_nodes(earlier["nodes"], later.get("nodes", earlier["nodes"]), total["pruned"])
     total["unknown_names"] = earlier["unknown_names"] or later.get("unknown_names", [])
     total["rounds"] = earlier["rounds"] + later.get("rounds", 0)
     diff = later.get("diff") or earlier["diff"]

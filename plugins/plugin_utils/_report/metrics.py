@@ -5,7 +5,7 @@
 
 import re
 from calendar import timegm
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from operator import itemgetter
 from time import strptime
@@ -25,11 +25,12 @@ _TIMESTAMP_METRIC = "reading_timestamp_seconds"
 _ABSENCE_METRIC = "absent_seconds"
 _HELP = {
     "failed": "1 if the run for this topology failed, else 0.",
-    "converged": "1 if the cluster needs no change, 0 if a change is outstanding or the state is unknown.",
+    "converged": "1 if the cluster needs no change, 0 if a change is outstanding, a node has failed, or if unknown.",
     "verdict": (
         "1 if this is the cluster's health verdict from the last run, else 0. None is 1 if the cluster was not read."
     ),
     "discovery_status": "1 if the last discovery ended with this status, else 0.",
+    "nodes": "Nodes in this state. A state that no node has is omitted.",
     "desired_nodes": "Nodes that should be in the cluster.",
     "actual_nodes": "Number of known members: those that responded, plus the peers that they report.",
     "islands": "Number of separate groups of members. More than 1 means that the cluster is split.",
@@ -115,6 +116,10 @@ def topology_samples(result: TopologyResult) -> Iterator[Sample]:
         yield from (
             build_sample("discovery_status", int(result.data["status"] == one), ("status", one)) for one in _STATUSES
         )
+    nodes = result.data["nodes"]
+    actions = Counter(one["action"] for one in nodes)
+    for state, count in sorted(Counter(one["state"] for one in nodes).items()):
+        yield build_sample("nodes", count, ("state", state))
     if result.has_desired_nodes:
         yield build_sample("desired_nodes", len(result.desired))
     if result.missing_links is not None:
@@ -129,7 +134,7 @@ def topology_samples(result: TopologyResult) -> Iterator[Sample]:
         yield from (build_sample("node_down", 1, ("node", node)) for node in result.unreachable)
         for action in ("connect", "prune"):
             if result.plan is not None:
-                yield build_sample("planned_nodes", _count_nodes(result.plan, action), ("action", action))
+                yield build_sample("planned_nodes", actions[action], ("action", action))
             yield build_sample("refused_nodes", _count_nodes(result.refused, action), ("action", action))
         if (seconds := _parse_timestamp(result.data["time"])) is not None:
             yield build_sample(_TIMESTAMP_METRIC, seconds)
@@ -146,9 +151,9 @@ def topology_samples(result: TopologyResult) -> Iterator[Sample]:
         yield build_sample("holds", len(result.memory["holds"]))
     if (changed := _parse_timestamp(result.memory["changed"] or "")) is not None:
         yield build_sample("changed_timestamp_seconds", changed)
-    for key in ("connected", "pruned"):
+    for key, action in (("connected", "connect"), ("pruned", "prune")):
         if key in result.returned:
-            yield build_sample(f"{key}_nodes", len({pair["node"] for pair in result.data[key]}))
+            yield build_sample(f"{key}_nodes", actions[action])
 
 
 def _count_nodes(lines: Sequence[ActionRow], action: str) -> int:

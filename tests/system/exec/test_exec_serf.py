@@ -39,7 +39,7 @@ def test_membership_module_joins_separate_serf_agents_into_one_cluster(ansible: 
         result = ansible.module(MEMBERSHIP, **topology(nodes))
         assert (result["changed"], result["converged"]) == (True, True)
         assert result["connected"][:2] == predicted["connected"]
-        assert "".join(f"{line}\n" for line in result["picture"]) == predicted["diff"]["after"]
+        assert result["diff"]["after"] == predicted["diff"]["after"]
         assert is_whole(nodes)
         again = ansible.module(MEMBERSHIP, **topology(nodes))
         assert (again["changed"], again["converged"]) == (False, True)
@@ -66,9 +66,9 @@ def test_playbooks_work_with_the_documented_inventory(ansible: Ansible, tmp_path
             "",
             "  web1    · ·",
             "",
-            "  web2  ·   ·",
+            "  web2  ·   ·  apart",
             "",
-            "  web3  · ·",
+            "  web3  · ·    apart",
         ]
         run = ansible.playbook("selfheal.cluster.converge", "-i", str(file)).ok()
         assert run.of("pool", MEMBERSHIP)["converged"]
@@ -102,10 +102,7 @@ def test_failed_agent_is_pruned_only_when_discovery_stops_listing_it() -> None:
         assert (result["changed"], result["converged"], result["pruned"]) == (False, False, [])
         assert set(result["unreachable_nodes"]) == {kept.name, gone.name}
         assert "connection refused" in result["unreachable_nodes"][kept.name]
-        assert [line for line in result["picture"] if "down" in line] == [
-            "  web4  · · ·   ?  unreachable, down",
-            "  web5  · · · ?    unreachable, down",
-        ]
+        assert {one["name"] for one in result["nodes"] if one["state"] != "member"} == {kept.name, gone.name}
         silent = {"query": "web.test", "nameservers": ["127.0.0.1"], "port": 1}
         with pytest.raises(RoundError, match="discovery failed, so nothing was changed"):
             heal(staying, strategy="dns", config=silent)

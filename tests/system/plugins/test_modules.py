@@ -36,8 +36,8 @@ def test_unconnected_nodes_are_joined_and_a_second_run_changes_nothing(ansible: 
         assert is_whole(nodes)
         assert (done["changed"], done["converged"], done["islands"]) == (True, True, [names])
         assert {link["node"] for link in done["connected"]} == {link["node"] for link in predicted["connected"]}
-        assert "3 islands" in done["diff"]["before"]
-        assert "1 island" in done["diff"]["after"]
+        assert done["diff"]["before"].count(": apart\n") == 2
+        assert done["diff"]["after"].count(": member\n") == 3
         assert predicted["diff"] == done["diff"]
 
         again = ansible.module(MEMBERSHIP, **topology(nodes))

@@ -270,7 +270,7 @@ def test_interrupted_playbook_still_prints_its_summary_and_writes_the_status_pag
         assert is_whole(nodes)
     for name in topologies:
         assert f"{name} " in output
-        assert re.search(rf"{name} [\d:]+ ended: interrupted; whole, 3 of 3 nodes answer; ", output), output
+        assert re.search(rf"{name} [\d:]+ ended: interrupted; whole, 3 of 3 connected; ", output), output
         assert f">{name}<" in page.read_text()
     assert "TOPOLOGY  VERDICT" in output
     assert "ERROR" not in output

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from typing import Any, cast
 
 from ..._model.reasons import Verdict
-from ..._model.results import PastChange, PastEvent, RunEvent
-from ..._model.roster import LEFT, PAUSED, PERSON, RESUMED, SCHEDULE
+from ..._model.results import NodeTimes, PastChange, PastEvent, RunEvent
+from ..._model.roster import FAILED, JOINED, LEFT, PAUSED, PERSON, RECOVERED, RESUMED, SCHEDULE
 from ..document.clock import format_utc, iso_time
 from ..document.records import LastVerdict
 from ..document.schema import State
@@ -29,6 +29,8 @@ _OUTAGES = (Verdict.NO_QUORUM, Verdict.PARTITIONED)
 _REMOVAL_EVENTS = ("left", "came_back")
 _CHANGE_EVENTS = ("joined", "rejoined", "added", *_REMOVAL_EVENTS)
 """The events that are changes, as opposed to failures and refusals."""
+_JOINS = ("joined", "rejoined", JOINED, RECOVERED)
+_MOVES = (*_JOINS, *_REMOVAL_EVENTS, LEFT, FAILED)
 
 
 class RunLog:
@@ -63,6 +65,16 @@ class RunLog:
         events = [{"time": one.get("at"), **one} for one in self._read_changes() if not one.get("repeat")]
         newest = _without_early_sightings(sorted(events, key=lambda one: str(one["time"])))[-_MAX_EVENTS:]
         return cast(list[PastEvent], [{key: one.get(key) for key in PastEvent.__annotations__} for one in newest])
+
+    def read_node_times(self) -> NodeTimes:
+        """Return when each node last joined or failed. A running timer of trouble overrides the log."""
+        last = {str(one["node"]): one for one in self._read_changes() if one.get("event") in _MOVES and one.get("node")}
+        times = {name: (one["event"], str(one.get("time") or one["at"])) for name, one in last.items()}
+        timers = {name: iso_time(one.since) for name, one in self._store.state.troubles.timers.items()}
+        return NodeTimes(
+            {name: time for name, (event, time) in times.items() if event in _JOINS and name not in timers},
+            {**{name: time for name, (event, time) in times.items() if event == FAILED}, **timers},
+        )
 
     @property
     def has_had_roster(self) -> bool:

@@ -61,11 +61,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 
 from tests.harness.paths import ROOT
-from tests.harness.planner import plan
+from tests.harness.planner import plan, verdicts_of
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
 SETTINGS: tuple[Any, ...] = ([], [Atom(A), Atom(B)], (b"", []), [], 1000, Atom("true"), Atom("false"))
@@ -153,7 +151,7 @@ def planned(views: Views, *desired: str, partial: bool = False, stopping: str = 
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
     todo = plan(discovery, observation, TOPOLOGY.policy, RabbitRules(reversible=False))
-    return Result(observation, todo, find_verdicts(discovery, observation, todo, find_islands(observation, todo))[0])
+    return Result(observation, todo, verdicts_of(discovery, observation, todo)[0])
 
 
 def test_fresh_nodes_form_a_cluster_only_when_all_listed_nodes_respond() -> None:

@@ -177,8 +177,8 @@ def test_loop_emits_started_alive_and_ended_events(loop) -> None:
     first, *others = texts(scenario.emitted, *LIFECYCLE_EVENTS)
     assert re.fullmatch(r"started : until \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC, polling every 50 s", first)
     assert others == [
-        *["alive : whole, 3 of 3 nodes answer"] * 3,
-        f"ended : the duration is over; whole, 3 of 3 nodes answer; connected 1, pruned 0 in {result['rounds']} rounds",
+        *["alive : whole, 3 of 3 connected"] * 3,
+        f"ended : the duration is over; whole, 3 of 3 connected; connected 1, pruned 0 in {result['rounds']} rounds",
     ]
     assert not set(LIFECYCLE_EVENTS).intersection(event["event"] for event in result["events"])
 

@@ -6,6 +6,7 @@
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 
@@ -79,6 +80,8 @@ def test_predicted_cluster_state_keeps_down_members_and_drops_pruned_members() -
 
 
 def test_diagram_shows_no_links_to_a_down_member() -> None:
-    assert draw_mesh_diagram("chat", names(1, 2, 3), ALL_REPORT_4_DOWN)[-1] == (
-        "  app@10.0.0.4  · · ·    not desired, unreachable, down"
+    listed = discovered(1, 2, 3)
+    records = build_records(listed, ALL_REPORT_4_DOWN, plan(listed, ALL_REPORT_4_DOWN, AT_ONCE, GOSSIP))
+    assert draw_mesh_diagram("chat", records, ALL_REPORT_4_DOWN)[-1] == (
+        "  app@10.0.0.4  · · ·    leaving"
     )

@@ -21,13 +21,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from tests.harness.planner import plan
+from tests.harness.planner import plan, verdicts_of
 
 POLICY = Policy(scope=("*",), max_prune="100%", confirmations=1)
 LIVE = replace(POLICY, prune_live=True, drain=True)
@@ -294,7 +292,7 @@ def test_permanent_non_voter_is_not_promoted_and_blocks_no_change() -> None:
     cluster.add("kv4", voter=False, never_votes=True)
     found, _rules = planned(cluster, desired, LIVE)
     discovery, observed = Discovery.complete(map(Node, desired)), cluster.observe(desired)
-    assert find_verdicts(discovery, observed, found, find_islands(observed, found)) == ("whole",)
+    assert verdicts_of(discovery, observed, found) == ("whole",)
     assert [(one.kind, one.node) for one in planned(cluster, NAMES[:5], LIVE)[0].actions] == [(CONNECT, "kv5")]
     assert [(one.kind, one.node) for one in planned(cluster, NAMES[1:4], LIVE)[0].actions] == [(PRUNE, "kv1")]
 

@@ -19,6 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import compare_member_lists
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job import Draft
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 
 from tests.harness.planner import plan
@@ -206,7 +207,7 @@ def test_partitions_are_reported_for_each_member() -> None:
         f"RabbitMQ on {name(2)} did not report in time whether it is partitioned",
     ]
     assert "rabbitmqctl stop_app" in partitions[0]
-    lines = draw_mesh_diagram("queue", names(1, 2, 3, 4), observation)
+    lines = draw_mesh_diagram("queue", build_records(discovered(1, 2, 3, 4), observation, None), observation)
     assert [line.split("  ")[-1] for line in lines if "@" in line] == [
         f"RabbitMQ, partitioned from {name(2)}",
         "RabbitMQ",

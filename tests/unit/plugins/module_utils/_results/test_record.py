@@ -121,8 +121,8 @@ def test_check_mode_reports_predicted_changes_like_real_changes() -> None:
     assert result["changed"] is True
     assert result["pruned"] == [{"observer": name(3), "node": name(3)}]
     assert result["connected"] == [{"observer": name(1), "node": name(2)}]
-    assert name(3) in result["diff"]["before"]
-    assert "chat: 2 desired, 2 members, 1 island\n" in result["diff"]["after"]
+    assert result["diff"]["before"] == f"{name(1)}: member\n{name(2)}: apart\n{name(3)}: leaving\n"
+    assert result["diff"]["after"] == f"{name(1)}: member\n{name(2)}: member\n"
 
 
 def test_large_cluster_result_omits_peer_lists_that_match_the_others_unless_all_are_requested() -> None:

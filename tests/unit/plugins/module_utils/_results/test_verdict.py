@@ -21,11 +21,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 from hypothesis import given
 
-from tests.harness.planner import plan
+from tests.harness.planner import plan, verdicts_of
 
 from .._planner.plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, PAIRWISE, discovered, mesh, name, seen_down, without
 from .._planner.scenarios import scenarios
@@ -33,7 +31,7 @@ from .._planner.scenarios import scenarios
 
 def found(discovery, observation, rules=EXCLUSIVE, policy=AT_ONCE):
     planned = plan(discovery, observation, policy, rules)
-    return find_verdicts(discovery, observation, planned, find_islands(observation, planned))
+    return verdicts_of(discovery, observation, planned)
 
 
 def with_state(number, state):
@@ -48,14 +46,14 @@ def test_verdict_is_whole_for_a_fully_connected_cluster(rules) -> None:
 
 def test_verdict_after_a_failed_discovery_is_discovery_failed_and_nothing_else() -> None:
     failed = Discovery.failed(["403"])
-    assert find_verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE), ()) == (
+    assert verdicts_of(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE)) == (
         "discovery_failed",
     )
 
 
 def test_run_that_observed_no_nodes_has_no_verdict() -> None:
-    assert find_verdicts(None, Observation({}), None, ()) == ()
-    assert find_verdicts(discovered(1, 2), Observation({}), None, ()) == ()
+    assert verdicts_of(None, Observation({}), None) == ()
+    assert verdicts_of(discovered(1, 2), Observation({}), None) == ()
 
 
 def test_verdict_is_no_node_answers_if_all_nodes_are_unreachable() -> None:
@@ -69,7 +67,7 @@ def while_draining(discovery, observation, seconds=0.0, **policy):
     absence = AbsenceEvidence(dict.fromkeys(observation.members - discovery.names, seconds), clock=str)
     limits = replace(AT_ONCE, **{"absent_for_live": 300.0, "max_prune": "34%", **policy})
     planned = plan(discovery, observation, limits, EXCLUSIVE, absence=absence)
-    return find_verdicts(discovery, observation, planned, find_islands(observation, planned))[0]
+    return verdicts_of(discovery, observation, planned)[0]
 
 
 @pytest.mark.parametrize(("listed", "prune"), [((1, 2, 3), True), ((1, 2, 3), False), ((1, 2), False)])
