@@ -58,7 +58,9 @@ def _display_name(name: str, table: MemberTable | None) -> str:
     return table.details[name].display_name or name
 
 
-def _matrix_lines(groups: Sequence[Sequence[str]], nodes: Mapping[str, NodeRecord], observation: Observation) -> Iterator[str]:
+def _matrix_lines(
+    groups: Sequence[Sequence[str]], nodes: Mapping[str, NodeRecord], observation: Observation
+) -> Iterator[str]:
     order = [name for group in groups for name in group]
     width = max((len(name) for name in order), default=0)
     for group in groups:

@@ -13,7 +13,16 @@ from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason, Verdict
-from .._model.results import Identities, MembershipResult, NodePairResult, NodeResult, RunEvent, Step, StoredEvent, TimedEvent
+from .._model.results import (
+    Identities,
+    MembershipResult,
+    NodePairResult,
+    NodeResult,
+    RunEvent,
+    Step,
+    StoredEvent,
+    TimedEvent,
+)
 from .._model.roster import LEFT
 from .counts import count_nodes
 from .events import LASTING_EVENTS, Emit, add_timestamp, build_event

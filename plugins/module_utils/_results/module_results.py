@@ -174,7 +174,7 @@ def _build_diff(record: RunRecord, actions: Mapping[str, str]) -> Diff:
         "before_header": record.topology,
         "after_header": record.topology,
         "before": format_states(record.nodes_before or record.nodes),
-        "after": format_states(record.nodes, actions if record.check_mode else None),
+        "after": format_states(record.nodes, actions if record.predicted else None),
     }
 
 

@@ -391,7 +391,9 @@ class RunRecord:
         return [
             *group_findings(found),
             *refusals,
-            *group_findings(one.problem for one in self.nodes.values() if one.problem and one.problem.code in _OF_NODES),
+            *group_findings(
+                one.problem for one in self.nodes.values() if one.problem and one.problem.code in _OF_NODES
+            ),
             *group_findings(plan.broken_links),
             *(replace(one, is_fatal=self._is_unreachable_node_fatal) for one in unreachable),
         ]

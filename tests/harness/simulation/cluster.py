@@ -30,6 +30,7 @@ class Cluster:
     :param transitive: a connect links all nodes of both islands, as Erlang's ``global`` does.
 
     ``incarnations`` identifies the processes of the nodes, and is empty unless a test sets it.
+    ``failures`` may say how the query of a stopped or unreachable node fails.
     """
 
     def __init__(self, *islands: Collection[str], transitive: bool = True) -> None:
@@ -39,6 +40,7 @@ class Cluster:
         self.unsynced: set[frozenset[str]] = set()
         self.unreachable: set[str] = set()
         self.incarnations: dict[str, str] = {}
+        self.failures: dict[str, Unreachable] = {}
         for island in islands:
             self.complete(island)
 
@@ -159,4 +161,4 @@ class SimulatedDriver(Driver):
     def _read_view(self, name: str) -> View | Unreachable:
         if name in self.cluster.alive - self.cluster.unreachable:
             return self.cluster.view(name)
-        return Unreachable("it does not answer")
+        return self.cluster.failures.get(name) or Unreachable("it does not answer")

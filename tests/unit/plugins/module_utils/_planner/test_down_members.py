@@ -82,6 +82,4 @@ def test_predicted_cluster_state_keeps_down_members_and_drops_pruned_members() -
 def test_diagram_shows_no_links_to_a_down_member() -> None:
     listed = discovered(1, 2, 3)
     records = build_records(listed, ALL_REPORT_4_DOWN, plan(listed, ALL_REPORT_4_DOWN, AT_ONCE, GOSSIP))
-    assert draw_mesh_diagram("chat", records, ALL_REPORT_4_DOWN)[-1] == (
-        "  app@10.0.0.4  · · ·    leaving"
-    )
+    assert draw_mesh_diagram("chat", records, ALL_REPORT_4_DOWN)[-1] == ("  app@10.0.0.4  · · ·    leaving")

@@ -115,7 +115,7 @@ def test_slow_scale_up_stays_whole(runs):
 @pytest.mark.parametrize("name", [NEW, A])
 def test_terminating_pod_and_unready_member_are_no_outsiders(runs, name):
     listed = listing(name, NOT_READY if name == A else TERMINATING)
-    runs.cluster.unreachable = {name}
+    runs.cluster.unreachable = {NEW}
     assert [verdict_after(runs, seconds, listed) for seconds in (0, 4000)] == ["whole", "whole"]
 
 

@@ -122,10 +122,11 @@ def test_verdict_is_not_whole_if_there_is_an_undesired_member() -> None:
     assert found(discovered(1, 2, 3), mesh((1, 2, 3)), policy=AT_ONCE) == ("whole",)
 
 
-def test_cluster_is_reported_unhealthy_if_a_ready_node_is_unreachable() -> None:
+def test_cluster_is_reported_unhealthy_if_a_linked_node_is_unreachable() -> None:
     """Its peers list the node, but it is unknown whether the node lists them."""
     assert found(discovered(1, 2, 3), without(mesh((1, 2, 3)), 3)) == ("not_whole",)
-    assert found(with_state(3, NOT_READY), without(mesh((1, 2, 3)), 3)) == ("whole",)
+    assert found(with_state(3, NOT_READY), without(mesh((1, 2, 3)), 3)) == ("not_whole",)
+    assert found(with_state(3, TERMINATING), without(mesh((1, 2, 3)), 3)) == ("whole",)
 
 
 def test_verdict_is_not_whole_after_a_partial_discovery() -> None:

@@ -26,7 +26,8 @@ def samples(*readings):
 def test_split_cluster_gives_the_expected_metrics() -> None:
     plan = [{"action": "connect", "node": name, "observer": NAMES[0], "reason": "island"} for name in NAMES[3:]]
     refused = [{"action": "prune", "node": "x", "reason": "max_prune"}]
-    given = result([NAMES[:3], NAMES[3:]], plan=plan, refused=refused)
+    nodes = [{"state": "member"}] * 3 + [{"state": "apart", "action": "connect"}] * 2
+    given = result([NAMES[:3], NAMES[3:]], plan=plan, refused=refused, nodes=nodes)
     assert samples(parse_result("chat", given)) == {
         'failed{topology="chat"}': "0",
         'converged{topology="chat"}': "0",
@@ -34,6 +35,8 @@ def test_split_cluster_gives_the_expected_metrics() -> None:
         'discovery_status{topology="chat",status="complete"}': "1",
         'discovery_status{topology="chat",status="partial"}': "0",
         'discovery_status{topology="chat",status="failed"}': "0",
+        'nodes{topology="chat",state="apart"}': "2",
+        'nodes{topology="chat",state="member"}': "3",
         'desired_nodes{topology="chat"}': "5",
         'actual_nodes{topology="chat"}': "5",
         'islands{topology="chat"}': "2",
@@ -61,6 +64,7 @@ def test_metrics_include_the_pause_and_absences_from_the_state_directory() -> No
 
 def test_metrics_count_connected_and_pruned_nodes() -> None:
     given = result([NAMES], connected=[{"node": "a"}, {"node": "a"}], pruned=[{"node": "b"}])
+    given["nodes"] = [{"name": "a", "action": "connect"}, {"name": "b", "action": "prune"}]
     del given["plan"]
     found = samples(parse_result("chat", given))
     assert found['connected_nodes{topology="chat"}'] == "1"
