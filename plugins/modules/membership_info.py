@@ -159,7 +159,7 @@ converged:
   description:
     - Whether no action is outstanding or refused, and no other membership problem was found. In a cluster with a member
       table, it is not enough that all links exist.
-    - It is false while a node is V(apart), V(unreachable), V(down) or V(unusable). For the cluster's health, test RV(verdict).
+    - It is false while a node is V(apart), V(unreachable), V(down) or V(unusable).
   returned: always
   type: bool
   sample: true

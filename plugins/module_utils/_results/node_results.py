@@ -11,7 +11,7 @@ from .._model.nodes import node_host
 from .._model.plan import CONNECT, PRUNE, REFUSE
 from .._model.reasons import GOOD_STATES, NodeState
 from .._model.results import NodePairResult, NodeProblem, NodeResult
-from .findings import describe_finding
+from .findings import finding_to_result, findings_to_result
 from .nodes import NodeRecord
 from .record import RunRecord
 lazy from .._model.machines import identify_members
@@ -47,16 +47,17 @@ def nodes_to_result(record: RunRecord, actions: Mapping[str, str]) -> list[NodeR
                 "state": one.state.value,
                 "since": _find_start_of_state(one, record),
                 "action": actions.get(name),
-                "problem": _problem_to_result(problem) if problem else None,
+                "problem": _problem_to_result(problem, record) if problem else None,
             }
         )
     return results
 
 
-def _problem_to_result(problem: Finding) -> NodeProblem:
+def _problem_to_result(problem: Finding, record: RunRecord) -> NodeProblem:
     if problem.code == Code.CLUSTER_FAULT:  # its text names the node
         problem = replace(problem, nodes=())
-    return {"code": problem.code.value, "message": describe_finding(problem)}
+    (found,) = findings_to_result(record.topology, [problem], record.context)
+    return {"code": found["code"], "message": found["message"]}
 
 
 def _find_start_of_state(node: NodeRecord, record: RunRecord) -> str | None:
@@ -94,6 +95,6 @@ def format_states(records: Mapping[str, NodeRecord], predicted: Mapping[str, str
         if action == CONNECT:
             text = NodeState.MEMBER if one.state in _AWAIT_STEP and not one.failure else f"{text}, would be connected"
         elif predicted is not None and one.state == NodeState.LEAVING and one.problem and not one.listed:
-            text += f": {one.problem.reason}"
+            text += f": {finding_to_result(one.problem)['cause']}"
         lines.append(f"{name}: {text}\n")
     return "".join(lines)

@@ -87,9 +87,9 @@ def build_records(
         if name in in_maintenance and state not in (NodeState.MEMBER, NodeState.KEPT):
             state, problem = NodeState.MAINTENANCE, Finding("the node is in maintenance", Reason.MAINTENANCE)
         member = name in cluster.members if observation.peer_lists else None
-        problem = problem and replace(problem, nodes=(name,))
+        problem, defect = (one and replace(one, nodes=(name,)) for one in (problem, as_wanted[1]))
         step, failure = cluster.steps.get(name), observation.unreachable.get(name)
-        details = source, step, failure, cluster.islands.get(name), as_wanted[1]
+        details = source, step, failure, cluster.islands.get(name), defect
         records[name] = NodeRecord(name, state, listed, member, problem, *details)
     return records
 

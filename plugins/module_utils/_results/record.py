@@ -181,7 +181,7 @@ class RunRecord:
     def nodes(self) -> Mapping[str, NodeRecord]:
         """The record of each node, from the latest discovery, observation and plan."""
         readings = self.discovery, self.observation, self.plan
-        if self.discovery and not all(map(is_, readings, self._nodes[0])):
+        if self.discovery and not all(map(is_, readings, self._nodes[0], strict=True)):
             away = self.find_in_maintenance(self.discovery, self.observation)
             self._nodes = readings, build_records(self.discovery, self.observation, self.plan, self.overdue, away)
         return self._nodes[1]

@@ -6,8 +6,8 @@
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 
 from tests.harness.planner import plan

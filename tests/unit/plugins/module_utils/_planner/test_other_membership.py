@@ -19,8 +19,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import compare_member_lists
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job import Draft
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 
 from tests.harness.planner import plan
 
