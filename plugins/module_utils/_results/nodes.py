@@ -6,7 +6,7 @@
 The verdict, the result keys about nodes, the diff and the reports are all views of these records.
 """
 
-from collections.abc import Iterable, Mapping, Sequence, Set
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -251,11 +251,11 @@ def attribute_actions(actions: Sequence[Action], before: Mapping[str, NodeRecord
     :param before: the records before the steps.
     """
 
-    def select(names: Iterable[str | None], state: NodeState) -> set[str]:
-        return {name for name in names if name in before and before[name].state == state}
+    def select(state: NodeState) -> set[str]:
+        return {name for name, one in before.items() if one.state == state}
 
     links = [one for one in actions if one.kind == CONNECT]
-    apart, members = select(before, NodeState.APART), select(before, NodeState.MEMBER)
+    apart, members = select(NodeState.APART), select(NodeState.MEMBER)
     joined = apart.intersection(one.observer for one in links)
     joined.update(one.node for one in links if not (one.node in members and one.observer in apart))
     islands = {before[name].island for name in joined & apart} - {None, *(before[name].island for name in members)}

@@ -214,7 +214,7 @@ def _add_results(earlier: Result, later: Result) -> Result:
     }
     for key in ("connected", "pruned", "steps", "events"):
         total[key] = [*lasting[key], *later.get(key, ())][-MAX_ENTRIES:]
-    total["nodes"] = merge_nodes(earlier["nodes"], later.get("nodes", earlier["nodes"]), total["pruned"])
+    total["nodes"] = merge_nodes(earlier["nodes"], later.get("nodes") or earlier["nodes"], total["pruned"])
     total["unknown_names"] = earlier["unknown_names"] or later.get("unknown_names", [])
     total["rounds"] = earlier["rounds"] + later.get("rounds", 0)
     diff = later.get("diff") or earlier["diff"]
