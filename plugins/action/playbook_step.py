@@ -16,7 +16,6 @@ from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import custom_stats, failed_task_result, host_result, host_results
-from ..plugin_utils._report.places import Project
 from ..plugin_utils._report.proposals import removals_for_approval
 from ..plugin_utils._report.terminal import show_check, show_pause, show_table
 from ..plugin_utils._report.topology_result import parse_result
@@ -103,7 +102,7 @@ class ActionModule(ActionBase):
         if is_check:
             show_check(results, criteria, options["output"])
             return failure
-        written = show_table(results, options, variables, self._task.check_mode, Project(variables))
+        written = show_table(results, options, variables, self._task.check_mode)
         if failure:  # Ansible prints the whole result of a failed task
             return {**{key: value for key, value in written.items() if value}, **failure}
         return {"ansible_stats": custom_stats(results), **written}

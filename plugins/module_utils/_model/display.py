@@ -53,7 +53,7 @@ class TableDisplay(NamedTuple):
 
     ``ranks``: the members are sorted by rank, and then by name.
     ``cells``: values by heading, which replace the default values.
-    ``notices``: the state to show for a member that runs but is not fully in service.
+    ``notices``: a note on each member that runs but is not fully in service.
     ``summary``: replaces the count of running voters, in a cluster without a leader.
     ``outage``: replaces the number of tolerated failures.
     """

@@ -8,18 +8,19 @@ from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 
 from ...module_utils._io.text import make_printable, truncate
-from ...module_utils._model.findings import OUTSIDE_CODES, Code
+from ...module_utils._model.findings import Code
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
-from .findings import format_omitted, reason_problems, refusal_problems, schedule_problems, unreachable_problems
+from .details import problem_messages
+from .findings import Message, format_omitted
 from .lines import TableLine
-from .table import node_counts
+from .summary import summarize_cluster
 from .topology_result import TopologyResult, latest_results_by_name
-from .words import BAD, GOOD, MAX_CAUSES, WARN, summarize_cluster, topology_status
+from .words import BAD, GOOD, WARN, topology_status
 
 OK, NOT_WHOLE, UNDETERMINED = 0, 2, 4
 """The exit codes. Ansible exits with 2 if a host failed and with 4 if a host is unreachable, which takes precedence."""
 _LEVELS = {OK: GOOD, NOT_WHOLE: WARN, UNDETERMINED: BAD}
-_MAX_LINE_LENGTH = 500
+_MAX_LINE_LENGTH = 450
 _MAX_PAUSE_LENGTH = 150
 
 
@@ -51,42 +52,32 @@ def topology_exit_code(result: TopologyResult, criteria: Criteria = _DEFAULTS) -
 
 def format_check_line(result: TopologyResult) -> str:
     """Return one line with the topology, its verdict, the affected nodes, the causes if they fit, and any pause."""
-    pause = result.memory["paused"]
-    return _fit_line(result).text + (make_printable(f" Paused: {truncate(pause, _MAX_PAUSE_LENGTH)}.") if pause else "")
+    schedule = "".join(f", but {Code(one.code).summary}" for one in result.schedule_findings[:1])
+    pause = result.memory["paused"] and f" Paused: {truncate(result.memory['paused'], _MAX_PAUSE_LENGTH)}."
+    return make_printable(
+        f"{result.topology}: {topology_status(result).label}{schedule}: {_fit(result)[0]}{pause or ''}"
+    )
 
 
 def omitted_from_check_line(result: TopologyResult) -> list[str]:
     """Return a warning for each problem that the topology's line omits."""
-    line = _fit_line(result)
-    has_causes = line.has_causes and len(result.unreachable_findings) <= MAX_CAUSES
-    # The refusal of a node outside the cluster has the same cause as the line.
-    outside = {node for one in result.unreachable_findings if one.code in OUTSIDE_CODES for node in one.nodes}
-    return format_omitted(
-        result,
-        *(() if line.has_reasons else reason_problems(result)),
-        *schedule_problems(result),
-        *(one for one in refusal_problems(result) if not (has_causes and outside.issuperset(one.nodes))),
-        *(() if has_causes else unreachable_problems(result)),
-    )
+    return format_omitted(result, *_fit(result)[1])
 
 
-class _Line(NamedTuple):
-    text: str
-    has_causes: bool
-    has_reasons: bool
-
-
-def _fit_line(result: TopologyResult) -> _Line:
-    schedule = "".join(f", but {Code(one.code).summary}" for one in result.schedule_findings[:1])
-    start = f"{result.topology}: {topology_status(result).label}{schedule}: "
-    line = make_printable(start + summarize_cluster(result))
-    if len(line) > _MAX_LINE_LENGTH:
-        short = make_printable(start + summarize_cluster(result, with_causes=False))
-        return _Line(truncate(short, _MAX_LINE_LENGTH), has_causes=False, has_reasons=False)
-    why = make_printable("; ".join(one.text for one in reason_problems(result)))
-    longer = f"{line} Cause: {why}."
-    fits = bool(why) and len(longer) <= _MAX_LINE_LENGTH
-    return _Line(longer if fits else line, has_causes=True, has_reasons=fits)
+def _fit(result: TopologyResult) -> tuple[str, list[Message]]:
+    """Return the summary with as many problems as fit on one line, and the other problems."""
+    summary, problems = summarize_cluster(result), list(problem_messages(result))
+    if problems and not summary:
+        summary = truncate(problems[0].text, _MAX_LINE_LENGTH)
+        problems = problems[summary == problems[0].text and not problems[0].further :]
+    text, omitted = truncate(summary, _MAX_LINE_LENGTH), []
+    for one in problems:
+        longer = f"{text.removesuffix('.')}. {one.text}"
+        if one.further or len(longer) > _MAX_LINE_LENGTH:
+            omitted.append(one)
+        else:
+            text = longer
+    return text, omitted
 
 
 def format_check_lines(results: Sequence[TopologyResult], criteria: Criteria = _DEFAULTS) -> list[TableLine]:
@@ -112,14 +103,14 @@ def format_check_json(results: Sequence[TopologyResult], criteria: Criteria, tim
 
 
 def _topology_entry(result: TopologyResult, code: int) -> dict[str, Any]:
-    nodes = node_counts(result)
+    counts = result.counts if result.has_desired_nodes else None
     return {
         "code": code,
         "verdict": result.verdict or None,
-        "text": summarize_cluster(result),
+        "text": _fit(result)[0],
         "failure": result.failure or None,
-        "desired": nodes[1] if nodes else None,
-        "joined": nodes[0] if nodes else None,
+        "desired": counts.expected if counts else None,
+        "joined": counts.connected if counts else None,
         "islands": len(result.islands) if result.has_queried_members else None,
         "unreachable": dict(result.unreachable),
         "refused": len(result.refused) if result.has_queried_members else None,

@@ -4,7 +4,7 @@
 """The recent changes and failures at the end of ``status``. A deploy takes one line, so that it hides nothing."""
 
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 
 from ...module_utils._io.text import make_printable, truncate
@@ -19,6 +19,7 @@ from .topology_result import TopologyResult, latest_results_by_name
 from .words import describe_origin
 
 _SHOWN_LINES = 8
+_RECENT, _RECENT_LINES = timedelta(hours=1), 2
 _MAX_REASON_LENGTH = 200
 _ROUTINE = (*MEMBER_EVENTS, "joined")
 _SELF_EXPLANATORY = (JOINED, RECOVERED, RUN_RECOVERED, "joined")
@@ -33,21 +34,38 @@ _LONGEST_GAP = timedelta(minutes=6)
 """The time between two events of one deploy. It covers a schedule that runs every five minutes."""
 
 
-def history_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
-    """Yield the last changes and failures of the inspected topologies, oldest first."""
+def history_lines(results: Sequence[TopologyResult], only_recent: bool = False) -> Iterator[TableLine]:
+    """Yield the last changes and failures of the inspected topologies, oldest first.
+
+    :param only_recent: whether to show only the last few losses, failures and pauses of the last hour.
+    """
     rows = [(result, events) for result in latest_results_by_name(results) for events in _fold(result.data["history"])]
     rows.sort(key=lambda row: row[1][0]["time"])
-    if rows:
-        yield TableLine("Recent changes and failures:")
-    earlier = {result.topology: result for result, _events in rows[:-_SHOWN_LINES]}
+    if only_recent:
+        shown = [(result, events) for result, events in rows if _is_recent_news(events, result)][-_RECENT_LINES:]
+        yield from [TableLine("In the last hour (-v shows more):")] if shown else ()
+    else:
+        shown = rows[-_SHOWN_LINES:]
+        yield from [TableLine("Recent changes and failures:")] if shown else ()
+        yield from _point_to_earlier({result.topology: result for result, _events in rows[:-_SHOWN_LINES]})
+    for result, events in shown:
+        text = _describe_series(events, result) if events[1:] else _describe_event(events[0], result)
+        time = format_time(events[0]["time"], result.data["time"])
+        yield TableLine(make_printable(f"  {time} {result.topology}: {text}"))
+
+
+def _is_recent_news(events: Sequence[PastEvent], result: TopologyResult) -> bool:
+    """Return True for events of the last hour, unless nodes have only joined."""
+    is_routine = all(one["event"] in (JOINED, "joined") for one in events)
+    return not is_routine and _is_within(_RECENT, events[-1]["time"], result.data["time"])
+
+
+def _point_to_earlier(earlier: Mapping[str, TopologyResult]) -> Iterator[TableLine]:
     if len(earlier) > 1:
         yield TableLine(make_printable(f"  For earlier events of {abbreviate_names(earlier)}, add --limit TOPOLOGY"))
     elif earlier:
         (result,) = earlier.values()
         yield TableLine(make_printable(f"  For earlier events of {result.topology}, run: {_history_command(result)}"))
-    for result, events in rows[-_SHOWN_LINES:]:
-        text = _describe_series(events, result) if events[1:] else _describe_event(events[0], result)
-        yield TableLine(make_printable(f"  {format_time(events[0]['time'])} {result.topology}: {text}"))
 
 
 def _fold(history: Sequence[PastEvent]) -> Iterator[list[PastEvent]]:
@@ -94,11 +112,15 @@ def _reason(event: PastEvent) -> str:
 
 
 def _continues(last: PastEvent, event: PastEvent) -> bool:
+    are_routine = last["event"] in _ROUTINE and event["event"] in _ROUTINE
+    return are_routine and _is_within(_LONGEST_GAP, last["time"], event["time"])
+
+
+def _is_within(period: timedelta, earlier: str, later: str) -> bool:
     try:
-        gap = datetime.fromisoformat(event["time"]) - datetime.fromisoformat(last["time"])
+        return datetime.fromisoformat(later) - datetime.fromisoformat(earlier) <= period
     except TypeError, ValueError:  # masking may have changed a time
         return False
-    return last["event"] in _ROUTINE and event["event"] in _ROUTINE and gap <= _LONGEST_GAP
 
 
 def _describe_event(event: PastEvent, result: TopologyResult) -> str:
@@ -128,7 +150,9 @@ def _describe_series(events: Sequence[PastEvent], result: TopologyResult) -> str
     what = "; ".join(f"{result.abbreviate_display_names(nodes)} {word}" for word, nodes in outcomes.items())
     causes = truncate("; ".join(dict.fromkeys(map(_reason, losses))), _MAX_REASON_LENGTH)
     end = events[-1]["time"]
-    period = f" ({len(events)} events until {format_time(end)})" if end != events[0]["time"] else ""
+    period = (
+        f" ({len(events)} events until {format_time(end, result.data['time'])})" if end != events[0]["time"] else ""
+    )
     return f"{what}{period}{causes and ': '}{causes}"
 
 

@@ -10,8 +10,6 @@ from typing import NamedTuple
 from ...module_utils._io.text import make_printable
 from .words import GOOD
 
-_NUMERIC_COLUMNS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
-"""The columns that are aligned on the right."""
 UNKNOWN = "-"
 
 
@@ -29,7 +27,7 @@ def align_columns(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> li
         *([row.get(heading, "" if heading == "NOTE" else UNKNOWN) for heading in headings] for row in rows),
     ]
     widths = [max(map(len, column)) for column in zip(*grid, strict=True)]
-    pads = [str.rjust if heading in _NUMERIC_COLUMNS else str.ljust for heading in headings]
+    pads = [str.rjust if heading == "NODES" else str.ljust for heading in headings]
     return [
         "  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)).rstrip() for row in grid
     ]

@@ -44,6 +44,7 @@ def _escape_html(value: object) -> Markup:
     return value if isinstance(value, Markup) else escape(escape_invisible(str(value)))
 
 
-def format_time(time: str) -> str:
-    """Format an ISO 8601 time from a result as ``2026-11-22 14:03:07 UTC``."""
-    return time.replace("T", " ").replace("Z", " UTC")
+def format_time(time: str, now: str = "") -> str:
+    """Format an ISO 8601 time as ``2026-11-22 14:03:07 UTC``, or as ``14:03 UTC`` if it is on the day of ``now``."""
+    day, _, clock = time.partition("T")
+    return f"{clock[:5]} UTC" if now.startswith(f"{day}T") else time.replace("T", " ").replace("Z", " UTC")

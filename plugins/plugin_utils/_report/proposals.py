@@ -81,4 +81,4 @@ def _describe_removals(keys: Sequence[str], one: TopologyResult) -> Iterator[str
         facts += ["unreachable"] if name in one.unreachable else []
         facts += ["a running guest"] if name in one.guests else []
         facts += [f"refused as {refusals[name]}"] if name in refusals else []
-        yield f"{one.display_name(name)} from {one.topology} ({', '.join(facts)})"
+        yield f"{one.member_name(name)} from {one.topology} ({', '.join(facts)})"

@@ -3,8 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Prints the results of a play's topologies to the terminal."""
 
+import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from ansible import constants as C
@@ -14,17 +16,20 @@ from ansible.utils.display import Display
 
 from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
+from ...module_utils._io.version import COLLECTION_VERSION
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.reasons import Verdict
 from ...module_utils._results.events import utc_now
+from .._inventory.printed_command import shorten_inventory
+from .._inventory.raw_text import is_cluster_file
 from .check import Criteria, format_check_json, format_check_lines, omitted_from_check_line
 from .files import ReportFile
 from .footer import describe_resume, healing_lines, removal_lines, resume_lines, state_lines
 from .history import history_lines
 from .lines import TableLine, wrap_text
 from .node_explanation import node_explanations, omitted_from_explanation
-from .places import Project
-from .table import diagram_lines, format_report_table, omitted_from_table
+from .summary import describe_nodes
+from .table import diagram_lines, format_report_table
 from .topology_result import TopologyResult
 from .trial import (
     TRIAL_ARTIFACT,
@@ -48,7 +53,6 @@ def show_table(
     options: Mapping[str, Any],
     variables: Mapping[str, Any],
     check_mode: bool,
-    project: Project,
 ) -> dict[str, Any]:
     """Print the results table or the report on one node, and write the status page and the metrics file.
 
@@ -62,14 +66,13 @@ def show_table(
         lines = [*node_explanations(node, topology_results, width), *resume_lines(explained, variables)]
         _warn_of_omitted_findings(topology_results, omitted_from_explanation)
     else:
+        is_limited = bool(variables.get("ansible_limit"))
         lines = format_report_table(
-            topology_results, check_mode, width, bool(variables.get("ansible_limit")), project.locate
+            topology_results, check_mode, width, is_limited, partial(_name_inventories, variables)
         )
         lines += (*removal_lines(topology_results, variables), *resume_lines(topology_results, variables))
         if TRIAL_VARIABLE not in variables:
-            lines += healing_lines(topology_results, variables)
-            lines += (*state_lines(topology_results), *history_lines(topology_results))
-        _warn_of_omitted_findings(topology_results, omitted_from_table)
+            lines = [*_background_lines(topology_results), *lines, *healing_lines(topology_results, variables)]
     if Display().verbosity:
         lines = [*diagram_lines(topology_results), *lines]
     elif read_run_context(variables).is_scheduled and _is_uneventful_run(topology_results, lines):
@@ -86,10 +89,32 @@ def show_table(
     return write_files(topology_results, options, variables, check_mode)
 
 
+def _name_inventories(variables: Mapping[str, Any], result: TopologyResult) -> str:
+    """Return the run's inventories, without the cluster files of other topologies."""
+    own = os.path.realpath(variables["hostvars"].raw_get(result.topology).get("topology_file", ""))
+    sources = map(str, variables.get("ansible_inventory_sources", ()))
+    used = (one for one in sources if os.path.realpath(one) == own or not is_cluster_file(one))
+    return abbreviate_names(shorten_inventory(one, read_run_context(variables).is_scheduled) for one in used)
+
+
+def _background_lines(results: Sequence[TopologyResult]) -> list[TableLine]:
+    """Return the lines about the state and the history. Without -v, these are only the unusual and the recent."""
+    is_verbose = bool(Display().verbosity)
+    is_unusual = any(
+        not one.memory["lasts"] or one.memory["schedule_version"] not in (None, COLLECTION_VERSION)
+        for one in results
+        if one.plan is not None
+    )
+    # A schedule that skips some of the topologies may be a mistake.
+    is_unusual |= len({bool(one.memory["scheduled"]) for one in results if one.plan is not None}) > 1
+    lines = [*(state_lines(results) if is_verbose or is_unusual else ()), *history_lines(results, not is_verbose)]
+    return [*lines, TableLine("")] if lines else []
+
+
 def _is_uneventful_run(results: Sequence[TopologyResult], lines: Sequence[TableLine]) -> bool:
-    """Return True if a run that logs only summaries has nothing but a table of whole clusters."""
-    is_brief = C.DEFAULT_STDOUT_CALLBACK == "selfheal.cluster.summary"
-    return is_brief and len(lines) == len(results) + 1 > 1 and all(one.verdict == Verdict.WHOLE for one in results)
+    """Return True if a run that logs only summaries has nothing but a table of whole, unchanged clusters."""
+    is_brief = C.DEFAULT_STDOUT_CALLBACK == "selfheal.cluster.summary" and len(lines) == len(results) + 1 > 2
+    return is_brief and all(one.verdict == Verdict.WHOLE and not describe_nodes(one) for one in results)
 
 
 def show_pause(result: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool) -> None:

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derives from a module's result what the reports show: its links, its actions and the order of its members."""
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
@@ -15,6 +16,7 @@ from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Operation, Reason, Verdict
 from ...module_utils._model.results import MemberResult, MemberTableResult, TaskResult
+from ...module_utils._results.counts import NodeCounts, count_nodes
 from ...module_utils._results.findings import findings_in_result, group_findings, is_about_unreachable_nodes
 from ...module_utils._results.operations import VerbForms, verb_for_action
 from .coercion import coercer
@@ -71,6 +73,7 @@ class TopologyResult:
 
     ``data``: the result itself. A key that is not among the ``returned`` keys has an empty value.
     ``failure``: the run's error message, or empty.
+    ``nodes``: the record of each node, by name.
     ``plan``: the planned actions; None unless the run was an inspection.
     ``done``: the changes that the run made, or would make in check mode.
     """
@@ -84,7 +87,13 @@ class TopologyResult:
         self.keeps_table = data["keeps_table"] or self.table is not None
         self.plan = [_action_row(one, one["action"]) for one in data["plan"]] if "plan" in returned else None
         self.refused, self.done = list(_refusals(data)), list(_finished_actions(data))
-        self._display_names = self.table.display_names if self.table else {}
+        self.nodes = {one["name"]: one for one in data["nodes"]}
+
+    @cached_property
+    def counts(self) -> NodeCounts | None:
+        """The connected and the expected nodes, or None if the run did not get as far as the members."""
+        is_read = self.has_queried_members or (self.has_desired_nodes and not self.desired)
+        return count_nodes(self.nodes.values()) if is_read else None
 
     @cached_property
     def views(self) -> Mapping[str, frozenset[str]]:
@@ -162,18 +171,23 @@ class TopologyResult:
         """The groups of connected nodes, the largest first."""
         return sorted((natural_sorted(island) for island in self.data["islands"] if island), key=len, reverse=True)
 
+    def member_name(self, name: str) -> str:
+        """Return the name that a node has in its cluster."""
+        return self.table.display_names.get(name, name) if self.table else name
+
     def display_name(self, name: str) -> str:
-        return self._display_names.get(name, name)
+        """Return the name for messages. A node of a mesh goes by its pod or host, unless another node shares that."""
+        return self._places.get(name) or self.member_name(name)
+
+    @cached_property
+    def _places(self) -> Mapping[str, str | None]:
+        places = {} if self.keeps_table else {name: one["pod"] or one["host"] for name, one in self.nodes.items()}
+        users = Counter((*places.values(), *places))
+        return {name: place for name, place in places.items() if users[place] == 1}
 
     def abbreviate_display_names(self, names: Iterable[str]) -> str:
         """List the first display names, and count the others."""
         return abbreviate_names(map(self.display_name, names))
-
-    @cached_property
-    def desired_nodes_outside_cluster(self) -> tuple[str, ...]:
-        """The nodes that the source lists but that are not in the member list or the largest connected group."""
-        inside = self._display_names if self.table else self.islands[0] if self.islands else ()
-        return natural_sorted(self.desired.difference(inside))
 
     @cached_property
     def unresponsive_nodes_without_links(self) -> tuple[str, ...]:
@@ -223,8 +237,8 @@ class TopologyResult:
 
     @cached_property
     def undesired_members(self) -> frozenset[str]:
-        """The members that the source does not list. Empty if the discovery failed."""
-        return self.members - self.desired if self.has_desired_nodes else frozenset()
+        """The members that the source does not list. Empty unless the discovery is complete."""
+        return frozenset(name for name in self.members & self.nodes.keys() if self.nodes[name]["listed"] is False)
 
     @property
     def schedule_findings(self) -> list[Finding]:

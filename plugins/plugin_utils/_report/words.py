@@ -1,20 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The status labels, summary sentences and reason explanations that all reports share."""
+"""The status labels, the words on a quorum and the reason explanations that all reports share."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sized
+from collections.abc import Mapping, Sized
 from typing import NamedTuple
 
-from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES
-from ...module_utils._model.member_table import RUNS, UNSTARTED
-from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
+from ...module_utils._model.reasons import STATE_UNKNOWN, Reason, Role, Verdict
 from ...module_utils._model.roster import DROPPED, MEMBER_EVENTS, SCHEDULE
 from ...module_utils._model.trouble import TROUBLE_EVENTS
-from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
+from .topology_result import MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
-MAX_CAUSES = 3
 
 
 class Status(NamedTuple):
@@ -54,47 +51,18 @@ def topology_status(result: TopologyResult) -> Status:
     return status
 
 
-def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
-    """Return a short summary of the cluster's health that names the nodes with problems.
-
-    :param with_causes: whether to add why nodes are unreachable.
-    """
-    status = topology_status(result)
-    if status == HOST_UNREACHABLE:
-        return f"Ansible could not reach this topology's host, so the cluster's state is unknown: {result.failure}"
-    if status == STATUSES[Verdict.DISCOVERY_FAILED] and result.data["reasons"] and not result.has_queried_members:
-        return f"The cluster's state is unknown: {'; '.join(result.data['reasons'])}"
-    if not result.has_queried_members and (result.failure or status == RUN_FAILED):
-        return f"The cluster's state is unknown: {result.failure or '; '.join(result.data['reasons'])}"
-    if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
-        is_silent = all(one.code in NO_ANSWER_CODES for one in result.unreachable_findings)
-        fact = (
-            f"The source lists {format_count(result.desired, 'node')}{'' if is_silent else ', and none can be used'}."
-        )
-        return f"{fact} {_describe_unreachable(result, with_causes)}".rstrip()
-    if status == STATUSES[Verdict.EMPTY]:
-        known = f"{format_count(result.members, 'member')} known" if result.members else "no member could be queried"
-        return f"The source lists no nodes; {known}."
-    shape = describe_quorum(result, result.table).label if result.table else _membership_summary(result)
-    faults = (
-        f"{label}: {result.abbreviate_display_names(names)}." for label, names in _describe_faults(result) if names
-    )
-    text = " ".join(filter(None, (f"{shape}.", *faults, _describe_unreachable(result, with_causes))))
-    if not result.failure or result.data["failed_on"]:
-        return text
-    if any(one.is_fatal for one in result.unreachable_findings):
-        return f"{text} The run failed because of the unreachable nodes."
-    return f"{text} The run failed: {result.failure}"
-
-
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
-    """Return a status line on the cluster's quorum: the running voters, the leader and the failures it can tolerate."""
-    quorum = _format_quorum(table)
+    """Return a line on the cluster's leader, its quorum and the failures that it tolerates.
+
+    The running voters are counted only if they are not the connected nodes of the summary.
+    """
+    quorum, votes = _format_quorum(table), (table.running_voter_count, len(table.voters))
     noun = "voter" if quorum and _has_leader(table) else "member"
-    running = table.display.summary or f"{table.running_voter_count} of {format_count(table.voters, noun)} running"
-    leader = f", leader {result.display_name(table.data['leader'])}" if table.data["leader"] else ""
+    running = "" if votes == result.counts else f"{votes[0]} of {format_count(votes[1], noun)} running"
+    leader = table.data["leader"] and f"leader {result.display_name(table.data['leader'])}"
+    facts = ", ".join(filter(None, (table.display.summary or running, leader, quorum and f"quorum {quorum}")))
     outlook = describe_outlook(table)
-    return outlook._replace(label=f"{running}{leader}{quorum and f', quorum {quorum}'}: {outlook.label}")
+    return outlook._replace(label=f"{facts}: {outlook.label}" if facts else outlook.label)
 
 
 def _format_quorum(table: MemberList) -> str:
@@ -131,67 +99,6 @@ def describe_stop_reason(reason: str, table: MemberList | None) -> str:
 
 def _has_leader(table: MemberList) -> bool:
     return not table.display.summary and all(member["role"] != Role.MEMBER for member in table.members)
-
-
-def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
-    """Yield each kind of fault with the affected nodes. Unreachable nodes are described separately."""
-    outsiders = set(result.desired_nodes_outside_cluster) - result.unreachable.keys()
-    if result.table:
-        members = result.table.members
-        stopped = {one["name"] for one in members if one["state"] not in (RUNS, UNSTARTED)} - result.unreachable.keys()
-        yield "Not a member", result.desired_nodes_outside_cluster
-        yield "Not started", {one["name"] for one in members if one["state"] == UNSTARTED}
-        yield (
-            "Not yet promoted",
-            {one["name"] for one in members if one["state"] == RUNS and one["role"] == Role.LEARNER},
-        )
-        yield "Cut off", stopped & result.views.keys()
-        yield "Not running", stopped - result.views.keys()
-        yield (
-            "Lacks replicas",
-            {row.node for row in (*(result.plan or ()), *result.refused) if row.operation == Operation.ADD_REPLICA},
-        )
-    elif not result.keeps_table:
-        answering = set(result.islands[0] if result.islands else ()) - result.unreachable.keys()
-        yield "Outside the largest island", outsiders
-        yield "Missing links between", {name for link in result.iter_missing_links(answering) for name in link}
-    yield "Left out as not ready", result.data["not_ready"]
-    yield "Not in the source", result.undesired_members
-
-
-def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
-    """List the unreachable nodes, grouped by cause."""
-    causes = sorted(result.unreachable_findings, key=lambda one: -len(one.nodes))
-    sentences = []
-    for label, is_outside in (("Unreachable", False), ("Cannot be used", True)):
-        found = [one for one in causes if (one.code in OUTSIDE_CODES) == is_outside]
-        if with_causes and len(causes) <= MAX_CAUSES:
-            text = "; ".join(f"{result.abbreviate_display_names(one.nodes)} ({one.reason})" for one in found)
-        else:
-            text = result.abbreviate_display_names(node for one in found for node in one.nodes)
-        if found:
-            sentences.append(f"{label}: {text}.")
-    return " ".join(sentences)
-
-
-def _membership_summary(result: TopologyResult) -> str:
-    if result.keeps_table:
-        return "The member list is unknown"
-    members = format_count(result.members, "member")
-    missing = f", {format_count(result.missing_links, 'missing link')}" if result.missing_links else ""
-    if len(result.islands) > 1:
-        sizes = ", ".join(str(len(island)) for island in result.islands[:8])
-        more = ", …" if len(result.islands) > 8 else ""
-        return f"{members} in {len(result.islands)} islands ({sizes}{more}){missing}"
-    linked = ", each linked with all others" if result.data["converged"] and not result.unreachable else ""
-    return f"{members} in one island{missing or linked}" if result.members else "no member"
-
-
-def past_tense_verb(row: ActionRow, would: bool = False) -> str:
-    """Return the verb for a change that was made, or would be made."""
-    if would:
-        return f"would {row.verb.infinitive}"
-    return f"began to {row.verb.infinitive}" if row.detail == UNDER_WAY else row.verb.past
 
 
 def format_count(items: Sized | int, singular: str) -> str:

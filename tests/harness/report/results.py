@@ -35,7 +35,7 @@ def result(
     for name in unreachable or ():
         views.pop(name, None)
     linked = "not_whole" if missing or one_end or unreachable else "whole"
-    return {
+    given = {
         "time": TIME,
         "verdict": verdict or ("split" if len(islands) > 1 else linked),
         "status": "complete",
@@ -50,6 +50,26 @@ def result(
         "plan": [],
         **more,
     }
+    return {"nodes": [_record(name, given) for name in sorted({*given["desired"], *names})], **given}
+
+
+def _record(name: str, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a plausible entry of ``nodes``. Pass ``nodes`` to :func:`result` if the details matter."""
+    listed = None if given["status"] == "failed" else name in given["desired"]
+    is_member = name in max(given["islands"], key=len, default=())
+    state = "down" if name in given["unreachable_nodes"] else "member" if is_member else "apart"
+    steps = [(one["action"], one) for one in given["plan"] if one["action"] in ("connect", "prune")]
+    steps += [("connect", one) for one in given.get("connected", ())] + [
+        ("prune", one) for one in given.get("pruned", ())
+    ]
+    action = next((kind for kind, one in steps if one["node"] == name), None)
+    return node(name, "leaving" if listed is False else state, listed=listed, member=is_member, action=action)
+
+
+def node(name: str, state: str = "member", **more: Any) -> dict[str, Any]:
+    """Return an entry of ``nodes``."""
+    unknown = dict.fromkeys(("address", "host", "pod", "since", "action", "problem"))
+    return {"name": name, "listed": True, "member": state == "member", "state": state, **unknown, **more}
 
 
 def finding(code: str, evidence: Mapping[str, str], **more: Any) -> dict[str, Any]:

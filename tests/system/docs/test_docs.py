@@ -24,10 +24,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlan
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.places import Place
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table as table_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.event_tail import format_event as event_line
 
 from tests.harness.ansible.background import STATUS_EVENTS
@@ -37,12 +35,12 @@ from tests.harness.docs.code_blocks import GUIDES, PAGES, SHELL, Block, all_bloc
 from tests.harness.docs.option_tables import TABLE, with_current_tables
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
-from tests.harness.report.results import finding, member, result, table_result
+from tests.harness.report.output import read_reports
+from tests.harness.report.results import member, node, result, table_result
 from tests.soak.steps import parse_steps
 
 LOOP_EVENTS = {*STATUS_EVENTS, "joined", "lost", "back", "round_failed", "recovered"}
 """The events that the sample output of a loop may contain."""
-LABELS = {status.label for status in STATUSES.values()}
 """The verdict labels of the table."""
 USUAL_GROUPS = {"app", "cache", "db", "etcd", "mq", "pg", "queue", "rabbitmq", "redis", "web", "worker"}
 
@@ -165,44 +163,41 @@ def _debug_log(block: Block, ansible: Ansible) -> None:
 
 
 def _table(block: Block, ansible: Ansible) -> None:
-    """Check the table's headings and verdicts, and that each detail line belongs to one of its topologies."""
-    headings, *lines = block.text.splitlines()
-    of_meshes = table_of([])[0].text.split()
-    assert headings.split() in (of_meshes, [one for one in of_meshes if one != "ISLANDS"])
-    rows = [line for line in lines if not line.startswith((" ", "…"))]
-    at = headings.index("VERDICT")
-    assert {row[at : headings.index("NODES")].strip() for row in rows} <= LABELS
-    names = {row.split()[0] for row in rows}
-    assert {line.strip().partition(":")[0] for line in lines if re.match(r"  \S", line)} <= names
+    """Compare a fleet's table with the real output, and check that each detail line belongs to one of its rows."""
+    kv = table_result([member(1), member(2), member(3, "dead")])
+    chat = result([["web1", "web2", "web3"]], connected=[{"node": "web3"}])
+    del chat["plan"]
+    printed = [line.text for line in table_of([parse_result("chat", chat), parse_result("kv", kv)])]
+    assert block.text.splitlines()[:4] == printed[:4]
 
 
 def _member_list(block: Block, ansible: Ansible) -> None:
-    """Compare the headings and the quorum line with the real output for such members."""
+    """Compare the headline, the headings and the quorum line with the real output for such members."""
     members = [member(1, endpoint="x"), member(2), member(3, "dead")]
     read = parse_result("kv", table_result(members, ok_to_stop={"kv3": {"ok": True}}))
     printed = [line.text.split() for line in table_of([read])]
-    title, headings, *_rows, quorum = (line.split() for line in block.text.splitlines())
-    assert [title[-2:], headings, quorum] == [printed[0][-2:], printed[1], printed[5]]
+    shown = [line.split() for line in block.text.splitlines()]
+    assert [shown[number] for number in (0, 2, 6)] == [printed[number] for number in (0, 2, 6)]
 
 
 def _mesh_nodes(block: Block, ansible: Ansible) -> None:
-    """Compare the list with the real output for such a mesh."""
-    one, two, three, four = nodes = [f"chat@10.0.0.{number}" for number in (1, 2, 3, 4)]
-    given = result(
-        [[one, three], [two]],
-        desired=nodes,
-        unreachable={four: "it is not registered"},
-        findings=[finding("not_running", {four: "it is not registered"})],
-        history=[{"time": "2027-01-08T08:05:12Z", "event": "member_left", "node": name} for name in (two, four)],
-        source={"description": "DNS chat.example.net"},
-    )
-    place = Place("inventories/production", {name: f"web{name[-1]}" for name in nodes})
-    printed = [line.text for line in table_of([parse_result("chat", given)], locate=lambda _result: place)]
-    assert block.text.splitlines() == printed[: printed.index("")]
+    """Compare the report with the real output for such a mesh."""
+    apart = {"since": "2026-11-22T08:05:12Z", "action": "connect"}
+    nodes = [
+        node(f"chat@10.0.0.{number}", state, host=f"web{number}", **({} if state == "member" else apart))
+        for number, state in enumerate(("member", "member", "apart", "apart"), start=1)
+    ]
+    names = [one["name"] for one in nodes]
+    plan = [{"action": "connect", "node": names[2]}]
+    given = result([names[:2], names[2:]], nodes=nodes, plan=plan, source={"description": "DNS chat.example.net"})
+    printed = table_of([parse_result("chat", given)], name_inventories=lambda _result: "production")
+    assert block.text.splitlines()[:-1] == [line.text for line in printed]
 
 
-def _check_lines(block: Block, ansible: Ansible) -> None:
-    assert {line.split(": ")[1] for line in block.text.splitlines()} <= LABELS
+def _headlines(block: Block, ansible: Ansible) -> None:
+    headlines = [line for line in block.text.splitlines() if not line.startswith(" ")]
+    assert all(report.nodes for report in read_reports(block.text))
+    assert len(read_reports(block.text)) == len(headlines)
 
 
 def _node_explanation(block: Block, ansible: Ansible) -> None:
@@ -282,13 +277,13 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "a debug log": (lambda block: " chat: discover took " in block.text, _debug_log),
     "a table": (lambda block: block.text.startswith("TOPOLOGY "), _table),
     "a member list": (
-        lambda block: block.text.startswith("kv (etcd, ") and "TOPOLOGY" not in block,
+        lambda block: block.text.startswith("kv: not whole: 2 of 3") and "ENDPOINT" in block,
         _member_list,
     ),
-    "the nodes of a mesh": (lambda block: block.text.startswith("chat (inventories/"), _mesh_nodes),
+    "the nodes of a mesh": (lambda block: "; inventory: production\n" in block, _mesh_nodes),
+    "the report of a run": (lambda block: bool(re.match(r"\w+: [a-z ]+: \d of \d ", block.text)), _headlines),
     "a node explanation": (lambda block: "\n  discovery  " in block.text, _node_explanation),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _inventory_error),
-    "lines of a check": (lambda block: (block.page, block.language) == ("monitoring.rst", "text"), _check_lines),
     "a message": (lambda block: block.text.startswith(("chat: refused to ", "chat: the step to ")), _message),
     "a soak replay": (lambda block: block.text.startswith("scripts/soak "), _soak_replay),
     "hosts of Erlang": (lambda block: block.file == ".hosts.erlang", _hosts),

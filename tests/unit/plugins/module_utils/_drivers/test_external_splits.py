@@ -42,7 +42,7 @@ def test_split_names_each_part_and_shows_the_larger(system, larger, stray, has_l
     split(system, larger, stray, has_leader=has_leader)
     system.says[stray]["position"] = position
     verdict, _line, rows = system.status()
-    assert (verdict, [name for name, row in rows.items() if row["State"] != "running"]) == (
+    assert (verdict, [name for name, row in rows.items() if row["State"] != "member"]) == (
         "partitioned",
         [f"n{stray}"],
     )

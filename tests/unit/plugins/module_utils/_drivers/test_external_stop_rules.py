@@ -95,7 +95,7 @@ class System(Cluster):
 
     def status(self):
         result = parse_result("db", info_result(self.inspect(self.listed)))
-        rows = {row.cells["Name"]: row.cells for row in member_rows(result, result.table)}
+        rows = {row.cells["Name"]: row.cells for row in member_rows(result)}
         return result.verdict, describe_quorum(result, result.table).label, rows
 
 
@@ -109,7 +109,7 @@ def system(tmp_path, monkeypatch):
 def test_primary_and_replica_may_each_stop_and_status_has_no_quorum(system):
     system.without_votes("12")
     verdict, line, rows = system.status()
-    assert (verdict, line) == ("whole", "2 of 2 members running, leader n1: 1 failure tolerated")
+    assert (verdict, line) == ("whole", "leader n1: 1 failure tolerated")
     assert ([row["Role"] for row in rows.values()], system.stoppable()) == (["leader", "replica"], "n1 n2")
     table = info_result(system.inspect("12"))["table"]
     assert (table["quorum"], table["members"][0]["voter"]) == (None, None)
@@ -282,7 +282,7 @@ def test_weights_decide_which_members_may_stop(system):
     system.with_weights(5, n1=3, n2=1, n3=1)
     _verdict, line, rows = system.status()
     assert (line, rows["n1"]["Votes"]) == (
-        "3 of 3 members running, quorum 3 votes: no further failure is tolerated",
+        "quorum 3 votes: no further failure is tolerated",
         "3",
     )
     assert (system.stoppable(), system.stoppable(**MAJORITY), system.reasons("n2", "n3")) == ("n2 n3", "n1 n2 n3", [])
@@ -316,7 +316,7 @@ def test_member_that_has_left_the_list_is_down_and_is_awaited(system):
     system.without_leader("123")
     system.leave("3")
     verdict, line, rows = system.status()
-    assert (verdict, rows["n3"]["State"], line.startswith("2 of 3 members running")) == ("not_whole", "down", True)
+    assert (verdict, rows["n3"]["State"], line.startswith("quorum 2")) == ("not_whole", "down", True)
     assert (system.stoppable(**MAJORITY), refusals(system.converge("123"))) == ("n3", {})
     system.maintain("n3")
     with pytest.raises(RoundAborted, match="does not respond"):
@@ -334,7 +334,7 @@ def test_node_is_not_taken_for_stopped_while_an_unresponsive_member_has_no_node(
 def test_node_outside_the_list_is_cut_off_unless_it_takes_writes_too(system):
     system.without_leader("1234")
     system.says["4"] = {**system.read("4"), "members": [system.members.pop("4")], "confirmed": False, "empty": False}
-    assert (system.status()[2]["n4"]["State"], system.stoppable()) == ("cut off", "n1 n2 n3 n4")
+    assert (system.status()[2]["n4"]["State"], system.stoppable()) == ("apart", "n1 n2 n3 n4")
     system.says["4"]["confirmed"] = True
     assert system.stoppable() == ""
     system.says["4"].update(confirmed=False, position=10)
@@ -486,4 +486,4 @@ def test_tolerance_is_negative_while_no_primary_takes_writes(system):
     system.without_votes("123", leader=None)
     system.dead.add("1")
     assert info_result(system.inspect())["table"]["tolerance"] == -1
-    assert system.status()[:2] == ("no_quorum", "2 of 3 members running: no leader can commit a write")
+    assert system.status()[:2] == ("no_quorum", "no leader can commit a write")

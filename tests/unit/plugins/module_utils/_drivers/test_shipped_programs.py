@@ -23,7 +23,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run 
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import machines
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.places import Place
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
@@ -320,9 +319,10 @@ def test_documented_status_is_that_of_a_real_cluster(inspect, page, situation):
         return re.sub(r"\d+(\.\d+)+(:\d+)?", "", line).split()
 
     (shown,) = (block.text for block in guide(page) if block.language == "text")
-    name, inventory = re.match(r"(\w+) \(\w+, (.*?), ", shown).groups()
+    name, inventory = re.match(r"(\w+): .*\n.*inventory: (.*)", shown).groups()
     result = parse_result(name, inspect(situation))
-    printed = [without_numbers(one.text) for one in format_report_table([result], locate=lambda _: Place(inventory))]
+    lines = format_report_table([result], name_inventories=lambda _result: inventory)
+    printed = [without_numbers(one.text) for one in lines]
     assert [line for line in shown.splitlines() if without_numbers(line) not in printed] == [], printed
 
 

@@ -42,7 +42,7 @@ def launch(templates, launch_type="manual", **variables):
 def chat(**more):
     reasons = {WAITING: "not_yet", REFUSED: "max_prune", SAMPLED: "samples"}
     refused = [{"action": "prune", "node": name, "reason": reason} for name, reason in reasons.items()]
-    data = {**result([NAMES], refused=refused, removable=[GUEST, WAITING, REFUSED], **more), "desired": [LISTED]}
+    data = result([NAMES], desired=[LISTED], refused=refused, removable=[GUEST, WAITING, REFUSED], **more)
     parsed = parse_result("chat", data)
     parsed.findings = [Finding("a guest", Code.GUESTS, nodes=(GUEST,))]
     return [parsed]

@@ -54,9 +54,7 @@ def test_run_failed_by_the_fail_on_option_exits_with_the_code_of_its_verdict() -
 
 
 def test_health_check_line_is_printable_and_limited_in_length() -> None:
-    assert (
-        format_check_line(with_verdict("whole")) == "chat: whole: 3 members in one island, each linked with all others."
-    )
+    assert format_check_line(with_verdict("whole")) == "chat: whole: 3 of 3 connected"
     hostile = with_verdict("discovery_failed", status="failed", failed=True, msg="a\nb\x1b[2J" + "x" * 2000)
     assert format_check_line(hostile).isprintable()
     assert len(format_check_line(hostile)) < 600
@@ -65,10 +63,9 @@ def test_health_check_line_is_printable_and_limited_in_length() -> None:
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        ({"unreachable": {NAMES[2]: "timed out"}}, f"3 members in one island. Unreachable: {NAMES[2]} (timed out)."),
-        ({"missing": [NAMES[1:]]}, f"1 missing link. Missing links between: {NAMES[1]}, {NAMES[2]}."),
-        ({"desired": NAMES[:2], "converged": False}, f"Not in the source: {NAMES[2]}."),
-        ({"status": "partial", "reasons": ["no address"]}, "Cause: the discovery is partial: no address."),
+        ({"unreachable": {NAMES[2]: "timed out"}}, f"{NAMES[2]} is down. no answer from {NAMES[2]}: timed out"),
+        ({"desired": NAMES[:2], "converged": False}, f"{NAMES[2]} is leaving"),
+        ({"status": "partial", "reasons": ["no address"]}, "the discovery is partial: no address"),
     ],
 )
 def test_health_check_line_names_the_nodes_that_have_problems(given, expected) -> None:
@@ -86,11 +83,8 @@ def test_details_omitted_from_the_health_check_line_become_warnings() -> None:
         refused=[{**refusal, "node": "old"}],
         refusal_causes=[{**refusal, "nodes": ["old"], "detail": "it is off"}],
     )
-    assert format_check_line(found).endswith(f"Unreachable: {NAMES[2]}.")
-    assert omitted_from_check_line(found) == [
-        "topology 'chat': refused to prune old: prune_off: it is off",
-        f"topology 'chat': no answer from {NAMES[2]}: {cause}",
-    ]
+    assert format_check_line(found).endswith("it is off")
+    assert omitted_from_check_line(found) == [f"topology 'chat': no answer from {NAMES[2]}: {cause}"]
 
 
 def test_health_check_lines_are_sorted_naturally_by_topology_name() -> None:
@@ -109,7 +103,7 @@ def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() 
         "code": 2,
         "schedule": None,
         "verdict": "split",
-        "text": "3 members in 2 islands (2, 1), 2 missing links. Outside the largest island: app@10.0.0.3.",
+        "text": "2 of 3 connected; app@10.0.0.3 is apart",
         "failure": None,
         "desired": 3,
         "joined": 2,

@@ -23,8 +23,7 @@ def test_rejected_password_is_neither_a_missing_answer_nor_a_refused_learner() -
     refused = [{"action": "connect", "operation": "add_learner", "node": "kv1", "reason": "no_quorum"}]
     given = result([], desired=["kv1"], unreachable=REJECTED, verdict="no_node_answers", refused=refused)
     kv = parse_result("kv", {**given, "findings": FATAL, "failed": True, "msg": "none answered"})
-    assert detail_lines(kv) == ["kv: cannot query kv1: kv1 rejected the password"]
-    assert "and none can be used" in format_check_line(kv)
+    assert detail_lines(kv) == ["cannot query kv1: kv1 rejected the password"]
     for allow in (None, Criteria()):
         assert failed_task_result(kv, allow)["cause"] == "the node rejected the login (login_failed)"
 
@@ -32,12 +31,12 @@ def test_rejected_password_is_neither_a_missing_answer_nor_a_refused_learner() -
 def test_foreign_node_that_answered_is_reported_once_and_not_as_silent() -> None:
     foreign = {"kv3": "it has another cluster id"}
     given = result([["kv1", "kv2"]], unreachable=foreign, findings=[finding("founded_cluster", foreign)])
-    assert "kv: cannot use kv3: it has another cluster id" in detail_lines(parse_result("kv", given))
+    assert "cannot use kv3: it has another cluster id" in detail_lines(parse_result("kv", given))
     refused = [{"action": "connect", "node": "kv3", "reason": "other_cluster"}]
     lines = [line for line in detail_lines(parse_result("kv", {**given, "refused": refused})) if "kv3" in line]
-    assert [line.partition(" kv3")[0] for line in lines] == ["kv: refused to connect"]
+    assert [line.partition(" kv3")[0] for line in lines] == ["refused to connect"]
     kv = parse_result("kv", {**given, "refused": refused})
-    assert format_check_line(kv).endswith("Cannot be used: kv3 (it has another cluster id).")
+    assert format_check_line(kv).endswith(lines[0])
     assert omitted_from_check_line(kv) == []
 
 
@@ -68,4 +67,4 @@ def test_check_names_the_verdict_once() -> None:
 def test_may_stop_reports_no_quorum_only_if_the_quorum_is_lost(second: str, third: str, expected: str) -> None:
     stops = {"kv1": {"ok": False, "reasons": [{"reason": "no_quorum"}]}}
     kv = parse_result("kv", table_result([member(1), member(2, second), member(3, third)], ok_to_stop=stops))
-    assert format_report_table([kv])[2].text.endswith(f"no: {expected}")
+    assert format_report_table([kv])[3].text.endswith(f"no: {expected}")

@@ -7,6 +7,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import BaseOperation
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_for_action
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.summary import describe_changes
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
@@ -37,73 +38,62 @@ def converged(members, steps, **more):
 
 def test_status_lists_the_members_and_then_the_quorum() -> None:
     assert lines(parse_result("kv", table_result(DEGRADED))) == [
-        "kv (etcd): not whole",
-        "  NAME  ID  ROLE    STATE    VERSION  DB SIZE  TERM  INDEX  LAG",
-        "  kv1   a1  leader  running  3.5.1    2.5 MB   2     70     0",
-        "  kv2   a2  voter   running  3.5.1    2.5 MB   2     70     7",
-        "  kv3   a3  voter   down     -        -        -     -      -",
-        "  2 of 3 voters running, leader kv1, quorum 2: no further failure is tolerated",
-        "",
-        "TOPOLOGY  VERDICT    NODES  UNREACHABLE  REFUSED  DONE",
-        "kv        not whole    2/3            1        0  -",
-        "  kv: no answer from kv3: connection refused",
+        "kv: not whole: 2 of 3 connected; kv3 is down",
+        "  system: etcd",
+        "  NAME  ID  ROLE    STATE   VERSION  DB SIZE  TERM  INDEX  LAG",
+        "  kv1   a1  leader  member  3.5.1    2.5 MB   2     70     0",
+        "  kv2   a2  voter   member  3.5.1    2.5 MB   2     70     7",
+        "  kv3   a3  voter   down    -        -        -     -      -",
+        "  leader kv1, quorum 2: no further failure is tolerated",
+        "  no answer from kv3: connection refused",
     ]
 
 
 def test_member_table_drops_the_least_important_columns_on_a_narrow_terminal() -> None:
-    headings = lines(parse_result("kv", table_result(HEALTHY)), width=52)[1]
+    headings = lines(parse_result("kv", table_result(HEALTHY)), width=52)[2]
     assert headings.split() == ["NAME", "ID", "ROLE", "STATE", "VERSION", "DB", "SIZE", "LAG"]
 
 
 def test_roles_of_a_driver_are_shown_and_do_not_make_the_cluster_sharded() -> None:
     shown = lines(parse_result("db", table_result([member(1, role="primary"), member(2, role="secondary")])))
-    assert [line.split()[2] for line in shown[2:4]] == ["primary", "secondary"]
-    assert shown[4].startswith("  2 of 2 voters running")
+    assert [line.split()[2] for line in shown[3:5]] == ["primary", "secondary"]
+    assert shown[5].startswith("  quorum 2")
 
 
 def test_queues_and_streams_of_a_member_are_counted() -> None:
     shown = lines(
         parse_result("mq", table_result([member(1, holds={"quorum_queues": 2, "streams": 1, "classic_queues": 0})]))
     )
-    assert shown[2].endswith("2 quorum queues, 1 stream")
-
-
-def test_fleet_lists_only_clusters_that_are_not_whole_unless_limited() -> None:
-    fleet = [parse_result(f"kv{number}", table_result(HEALTHY if number else DEGRADED)) for number in range(2)]
-    assert [line for line in lines(*fleet) if "(etcd)" in line] == ["kv0 (etcd): not whole"]
-    assert sum("(etcd)" in line for line in lines(*fleet, is_limited=True)) == 2
+    assert shown[3].endswith("2 quorum queues, 1 stream")
 
 
 def test_health_check_line_shows_the_quorum_and_the_name_of_an_unreachable_member() -> None:
     found = parse_result("kv", table_result([*HEALTHY[:2], member(3, "dead", name="10.0.0.3")]))
-    assert format_check_line(found) == (
-        "kv: not whole: 2 of 3 voters running, leader kv1, quorum 2: no further failure is tolerated. "
-        "Unreachable: kv3 (connection refused)."
+    assert format_check_line(found).startswith(
+        "kv: not whole: 2 of 3 connected; kv3 is down. leader kv1, quorum 2: no further failure is tolerated. "
     )
-    assert "  kv: no answer from kv3: connection refused" in lines(found)
 
 
 @pytest.mark.parametrize(
     ("steps", "expected"),
     [
-        ([("add_learner", "pending"), ("promote", "pending")], ["kv: added learner kv4"]),
-        ([("add_learner", "pending"), ("promote", "done")], ["kv: added learner kv4", "kv: promoted kv4"]),
-        ([("join", "failed"), ("join", "done")], ["kv: joined kv4 to kv1"]),
-        ([("add_replica", "pending")], ["kv: began to add replicas on kv4"]),
+        ([("add_learner", "pending"), ("promote", "pending")], ["added learner kv4"]),
+        ([("add_learner", "pending"), ("promote", "done")], ["added learner kv4", "promoted kv4"]),
+        ([("join", "failed"), ("join", "done")], ["joined kv4 to kv1"]),
+        ([("add_replica", "pending")], ["began to add replicas on kv4"]),
     ],
 )
 def test_report_describes_each_change_by_its_operation_such_as_added_learner(steps, expected) -> None:
-    assert detail_lines(converged([*HEALTHY, member(4)], steps)) == expected
+    assert list(describe_changes(converged([*HEALTHY, member(4)], steps), would=False)) == expected
 
 
 @pytest.mark.parametrize(
     ("reason", "expected"),
-    [("awaiting_start", "kv: waiting for kv4 to start: "), ("paused", "kv: further changes to kv4 are held back: ")],
+    [("awaiting_start", "waiting for kv4 to start: "), ("paused", "further changes to kv4 are held back: ")],
 )
 def test_report_says_that_a_partly_applied_change_is_waiting_instead_of_refused(reason, expected) -> None:
     refused = [{"node": "kv4", "action": "connect", "operation": "add_learner", "reason": reason}]
-    done, rest = detail_lines(converged(HEALTHY, [("add_learner", "pending")], refused=refused))
-    assert done == "kv: added learner kv4"
+    (rest,) = detail_lines(converged(HEALTHY, [("add_learner", "pending")], refused=refused))
     assert rest.startswith(expected)
 
 
@@ -112,13 +102,7 @@ def test_report_has_a_specific_verb_for_every_membership_operation(operation) ->
     assert not verb_for_action("connect", operation.value).past.startswith("ran ")
 
 
-def test_permanent_non_voter_counts_as_a_node_and_a_learner_does_not() -> None:
-    members = [*HEALTHY, member(4, role="non_voter", voter=False), member(5, role="learner")]
-    assert " 4/5 " in "".join(lines(parse_result("kv", table_result(members))))
-
-
-def test_column_nodes_counts_a_member_that_the_source_no_longer_lists() -> None:
-    given = table_result([*HEALTHY, member(4, "dead")], desired=["kv1", "kv2", "kv3"])
-    shown = "\n".join(lines(parse_result("kv", given)))
-    assert "3 of 4 voters running" in shown
-    assert "not whole    3/4" in shown
+def test_quorum_line_counts_the_voters_if_they_are_not_the_listed_nodes() -> None:
+    shown = lines(parse_result("kv", table_result([*HEALTHY, member(4, "dead")], desired=["kv1", "kv2", "kv3"])))
+    assert shown[0] == "kv: not whole: 3 of 3 connected; kv4 is leaving"
+    assert shown[7].startswith("  3 of 4 voters running")

@@ -17,15 +17,15 @@ KV = parse_result("kv", table_result([member(1), member(2), member(3)], ok_to_st
 
 def test_status_table_has_a_may_stop_column_and_a_maintenance_line() -> None:
     lines = [line.text for line in format_report_table([KV])]
-    at = lines[1].index("MAY STOP")
-    assert [line[at:] for line in lines[2:5]] == ["no: maintenance", "no: maintenance", "yes"]
+    at = lines[2].index("MAY STOP")
+    assert [line[at:] for line in lines[3:6]] == ["no: maintenance", "no: maintenance", "yes"]
     assert "kv3 is in maintenance until 2026-11-22 15:03" in lines[-1]
 
 
 def test_status_of_a_healthy_mesh_names_the_nodes_that_may_not_stop() -> None:
     blocked = {"ok": False, "reasons": [{"reason": "min_nodes"}]}
     chat = parse_result("chat", result([["a", "b"]], ok_to_stop={"a": blocked, "b": blocked}))
-    assert detail_lines(chat) == ["chat: may not stop: a, b (min_nodes)"]
+    assert detail_lines(chat) == ["may not stop: a, b (min_nodes)"]
 
 
 def test_ok_to_stop_metric_has_a_sample_for_each_member() -> None:
@@ -34,12 +34,9 @@ def test_ok_to_stop_metric_has_a_sample_for_each_member() -> None:
     assert 'selfheal_cluster_maintenance{topology="kv",node="kv3"} 1' in lines
 
 
-def test_page_shows_why_each_member_may_not_stop() -> None:
+def test_page_shows_a_maintenance() -> None:
     parts = {part.title: part.rows for part in build_section(KV, "kv", "").parts}
-    assert [(row.node, row.why) for row in parts["May not stop"]] == [
-        (name, "kv3 is in maintenance") for name in ("kv1", "kv2")
-    ]
-    assert [row.node for row in parts["In maintenance"]] == ["kv3"]
+    assert [row.text for row in parts["Notices"]] == ["kv3 is in maintenance until 2026-11-22 15:03:07 UTC"]
 
 
 def test_page_does_not_suggest_that_several_members_may_stop_at_once() -> None:

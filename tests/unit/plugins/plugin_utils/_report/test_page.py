@@ -14,11 +14,10 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup im
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import render_page, without_timestamps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import summarize_cluster
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.harness.report.results import TIME, finding, member, names, result, table_result
+from tests.harness.report.results import TIME, member, names, result, table_result
 
 HOSTILE = [
     "<script>alert(1)</script>",
@@ -144,7 +143,7 @@ def test_html_report_lists_every_topology_worst_first() -> None:
     assert found == ["gone", "failed", "never", "split9", "split10", "whole"]
     text = text_of(*readings)
     assert "5 of 6 topologies need attention" in text
-    for words in ("403 Forbidden", "No route to host", "there is no result", "2 islands (3, 2)"):
+    for words in ("403 Forbidden", "No route to host", "there is no result", "3 of 5 connected"):
         assert words in text
 
 
@@ -165,35 +164,14 @@ def test_html_report_shows_node_problems_planned_actions_and_refusals() -> None:
     )
     text = text_of(parse_result("app", given))
     for words in (
-        "missing link to 3",
-        "only one end lists the link with 4",
-        "unreachable: Connection refused",
-        "not desired",
-        "stopping",
-        "would be connected",
-        "rejoin: ",
-        "max_prune: ",
+        "Connection refused",
+        "dead@10.0.0.7down",
+        "stray@10.0.0.9leaving",
+        "would join app@10.0.0.3",
+        "max_prune",
         "In no island · 1 node",
     ):
         assert words in text
-
-
-def test_summary_groups_unreachable_nodes_by_cause() -> None:
-    def sentence(unreachable, *found):
-        given = result([], desired=names(4), unreachable=unreachable, verdict="no_node_answers", converged=False)
-        return summarize_cluster(parse_result("app", {**given, "findings": found}))
-
-    refused = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in names(4)}
-    prefix = "The source lists 4 nodes. Unreachable:"
-    first, *others = names(4)
-    closed = "(nothing listens on the port (for example, {}))".format
-    assert sentence(refused, finding("port_closed", refused)) == (
-        f"{prefix} {', '.join(names(4))} {closed(refused[first])}."
-    )
-    some = sentence({**refused, first: "timed out"}, finding("port_closed", {name: refused[name] for name in others}))
-    assert some == f"{prefix} {', '.join(others)} {closed(refused[others[0]])}; {first} (timed out)."
-    all_differ = {name: f"time-out {name}{letter}" for name, letter in zip(names(4), "abcd", strict=True)}
-    assert sentence(all_differ) == f"{prefix} {', '.join(names(4))}."
 
 
 def test_html_report_collapses_a_long_node_list_but_keeps_nodes_with_problems_visible() -> None:
@@ -203,7 +181,7 @@ def test_html_report_collapses_a_long_node_list_but_keeps_nodes_with_problems_vi
         return folded.count('class="name"'), text.count("<bdi") - folded.count("<bdi") - 1
 
     assert lists(result([names(29)])) == (29, 0)
-    assert lists(result([names(29)], missing=[(names(29)[3], names(29)[7])])) == (29, 2)
+    assert lists(result([names(29)], unreachable=dict.fromkeys(names(2), "no"))) == (29, 2)
     assert lists(result([names(14)])) == (0, 14)
 
 
@@ -225,17 +203,16 @@ def test_html_report_reloads_only_with_the_refresh_option() -> None:
 
 def test_html_report_explains_why_fully_connected_rabbitmq_nodes_may_not_be_a_healthy_cluster() -> None:
     reason = "links do not show whether this cluster is whole: RabbitMQ keeps its own member table"
-    text = text_of(parse_result("queue", result([names(2)], converged=False, reasons=[reason])))
-    for words in ("not whole", "2 members in one island.", "Why the cluster is not whole", reason):
+    text = text_of(parse_result("queue", result([names(2)], verdict="not_whole", reasons=[reason])))
+    for words in ("not whole", "2 of 2 connected", "Problems", reason):
         assert words in text
-    assert "each linked with all others" not in text
 
 
 def test_html_report_does_not_show_unknown_counts_as_zero() -> None:
     text = text_of(
         parse_result("app", result([], status="failed", reasons=["403"], converged=False, failed=True, msg="403"))
     )
-    assert "unknown: 403" in text
+    assert "403" in text
     assert not re.search(r"\b0\b", text)
 
 
@@ -377,7 +354,7 @@ def test_html_report_of_an_etcd_cluster_shows_members_and_quorum_instead_of_a_gr
     words = " ".join(" ".join(seen.words).split())
     assert f'class="quorum {level}"' in html
     assert (html.count('class="vote cast"'), html.count('class="vote')) == (states.count("runs"), 3)
-    for expected in (outlook, "kv1 a1 leader running 3.5.1", "kv4 a4 learner not started"):
+    for expected in (outlook, "kv1 a1 leader member 3.5.1", "kv4 a4 learner down"):
         assert expected in words
     assert "svg" not in seen.tags
     assert not re.search("island|link", words)

@@ -6,12 +6,10 @@
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import omitted_from_check_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import failed_task_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import (
     format_report_table,
-    omitted_from_table,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import (
     TopologyResult,
@@ -31,14 +29,6 @@ def refusing(action: str, reason: str, detail: str = "", **more: Any) -> Topolog
     return parse_result("mq", {**given, **more})
 
 
-@pytest.mark.parametrize("action", ["connect", "prune"])
-def test_column_refused_counts_only_what_a_line_calls_refused(action: str) -> None:
-    for reason in Reason:
-        texts = [line.text for line in format_report_table([refusing(action, reason.value)])]
-        _headings, row, *details = texts[texts.index("") + 1 :]
-        assert int(row.split()[-2]) == sum("mq: refused to" in line for line in details), reason
-
-
 @pytest.mark.parametrize("width", [0, 60])
 def test_refusal_keeps_its_lines_and_its_command_although_the_run_failed_with_it(width: int) -> None:
     failure = {"failed": True, "msg": f"remove: c stays (last_copy): {DETAIL}", "memory": {"missing": {"c": TIME}}}
@@ -50,7 +40,6 @@ def test_refusal_keeps_its_lines_and_its_command_although_the_run_failed_with_it
     assert any(warning.endswith(f"\n- queue orders\n{COMMAND}") for warning in omitted_from_check_line(mq))
 
 
-def test_fault_that_causes_a_refusal_is_neither_cut_nor_repeated_in_a_warning() -> None:
+def test_fault_that_causes_a_refusal_is_shown_whole_and_once() -> None:
     mq = refusing("prune", "partitioned", COMMAND, reasons=["one", "two", "three", COMMAND])
     assert sum(COMMAND in line.text for line in format_report_table([mq])) == 1
-    assert omitted_from_table(mq) == []

@@ -42,7 +42,7 @@ def test_status_lists_replicas_below_their_primaries_and_draws_the_slots():
     assert re.search("kv2 .* 4096-8191, 12288-16383 .*\n.*kv5 .* not in sync", text)
     assert f"[{'A' * 16}{'B' * 16}{'C' * 16}{'B' * 16}]" in text
     assert "16384 of 16384 slots served" in text
-    assert "5/5" in text
+    assert "5 of 5 connected" in text
 
 
 def test_slots_of_a_dead_primary_and_a_single_unowned_slot_are_marked():

@@ -10,6 +10,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.names impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import TaskResult
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import words
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from hypothesis import given
 from hypothesis import strategies as st
@@ -47,7 +49,7 @@ def test_displayed_status_is_derived_from_the_verdict_or_the_run_failure(given, 
 def test_run_that_fails_after_its_health_verdict_keeps_the_verdict_with_a_higher_severity() -> None:
     found = status(result([NAMES]), "a task file failed")
     assert (found.label, found.level, found.rank) == ("whole", words.BAD, words.RUN_FAILED.rank)
-    assert "a task file failed" in words.summarize_cluster(parse_result("app", result([NAMES]), "a task file failed"))
+    assert "a task file failed" in format_check_line(parse_result("app", result([NAMES]), "a task file failed"))
 
 
 def test_failed_discovery_reports_no_undesired_members_or_missing_links() -> None:
@@ -98,7 +100,8 @@ KEYS = st.sampled_from(list(TaskResult.__annotations__))
 def test_any_malformed_result_has_a_status_and_a_summary(given) -> None:
     read = parse_result("app", given)
     assert isinstance(words.topology_status(read), words.Status)
-    assert words.summarize_cluster(read)
+    assert format_check_line(read).startswith("app: ")
+    assert format_report_table([read])
 
 
 def test_names_are_sorted_in_natural_order() -> None:

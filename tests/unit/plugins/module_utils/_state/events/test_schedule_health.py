@@ -53,7 +53,7 @@ def test_every_report_shows_the_failure_and_check_fails_only_on_request(tmp_path
     result = parse_result("chat", runs("laptop").inspect(OLD))
     assert "the name does not exist" in " ".join(detail_lines(result))
     assert "the name does not exist" in render_page([result], "", "2027-01-15T08:00:00Z")
-    assert format_check_line(result).startswith("chat: whole, but the schedule fails or is blocked: 3 members")
+    assert format_check_line(result).startswith("chat: whole, but the schedule fails or is blocked: 3 of 3 connected")
     assert [topology_exit_code(result, Criteria((), asked)) for asked in (False, True)] == [0, 2]
     runs(SCHEDULE).converge(OLD)
     assert topology_exit_code(parse_result("chat", runs("laptop").inspect(OLD)), Criteria((), True)) == 0
