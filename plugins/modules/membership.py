@@ -205,9 +205,9 @@ verdict:
     - V(no_quorum) - too few voters can reach each other.
     - V(split) - the ready nodes form several groups (islands) with no link between them.
     - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
-      for O(policy.absent_for).
+      for O(policy.absent_for). Also if most listed nodes are unready and outside, and no state shows since when.
     - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, the discovery is partial,
-      or an unready node has stayed outside a member list for 10 minutes.
+      a pod that was a member is down, or an unready node has stayed outside for 10 minutes.
     - V(whole) - the cluster is healthy and matches the source, apart from running nodes that no run has seen listed.
     - It is null if the run ended before it read the cluster.
   returned: always
@@ -376,7 +376,7 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
             run = partial(converge, topology, request.check_mode, params["max_rounds"], params["full"], state)
             if params["wait_timeout"] is None:
                 return run(events.append)
-            reporter = WaitReporter(topology, state, params["wait_timeout"] == REPEATED)
+            reporter = WaitReporter(topology, state, params)
             return run(events.append, lambda record: {WAIT_STATUS: reporter.describe(record)})
         try:
             looped = run_loop(topology, params["max_rounds"], params["full"], timing, events.append, state)

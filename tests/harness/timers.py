@@ -13,6 +13,8 @@ def age_timers(memory: Path, seconds: float, name: str = "state.json") -> None:
     state = json.loads(file.read_text())
     for timer in state["troubles"][0].values():
         timer[:2] = (time - seconds for time in timer[:2])
+    for outside in state.get("outside", {}).values():
+        outside[0] -= seconds
     for attempts in state.get("hook_attempts", {}).values():
         attempts[1] = min(attempts[1], 1)
     with file.open("r+") as stream:  # in place, as the disk may be full

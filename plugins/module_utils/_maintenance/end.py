@@ -6,7 +6,6 @@
 import asyncio
 
 from .._model.findings import Code, Finding, Refusal
-from .._model.names import abbreviate_names
 from .._model.plan import CONNECT
 from .._model.reasons import Reason
 from .._rules.base import describe_wait_for_silent_members
@@ -79,13 +78,8 @@ def _refuse_if_members_are_lost(session: Session, poll: ClusterPoll, members: Se
     """Return an obstacle if the restart may have cost the cluster other members, as a forced new cluster does."""
     before = set().union(*map(poll.find_members_before, members.names)) or session.request.members_before
     lost = poll.find_lost(before).difference(members.names)
-    if not lost:
-        return []
-    advice = "Start each node that is down, and run selfheal.cluster.converge"
-    if session.driver.rules.keeps_table:
-        advice = f"Delete no node's data. Check whether the start options of {members.subject} create a new cluster"
-    fact = f"the cluster has lost {abbreviate_names(lost)}, which the source still lists"
-    return [Refusal(f"{fact}. {advice}", Reason.CHANGING)]
+    template = "members.lost_from_table" if session.driver.rules.keeps_table else "members.lost_from_mesh"
+    return [Refusal.from_template(template, nodes=tuple(sorted(lost)), restarted=tuple(members.names))] if lost else []
 
 
 def _delete_records(session: Session, poll: ClusterPoll, members: Selection) -> None:

@@ -58,4 +58,4 @@ class Waiter:
 
 
 def format_obstacles(obstacles: Sequence[Refusal]) -> str:
-    return "; ".join(one.cause.rstrip(".") for one in obstacles)
+    return "; ".join((one.reason if one.template else one.cause).rstrip(".") for one in obstacles)

@@ -372,6 +372,7 @@ class AwaitedNode(NodeIdentity):
     ``is_listed``: whether the source lists the node, and not as terminating.
     ``is_retired``: whether the node is not expected back, because a written list omits it or a person has removed it.
     ``is_named``: whether the run's option ``remove`` names the node.
+    ``is_held_by_pause``: whether the node responds, and a pause refuses the connect that it needs.
     """
 
     has_address: bool
@@ -379,6 +380,7 @@ class AwaitedNode(NodeIdentity):
     is_listed: bool
     is_retired: bool
     is_named: bool
+    is_held_by_pause: bool
 
 
 class WaitStatus(TypedDict):
@@ -386,11 +388,14 @@ class WaitStatus(TypedDict):
 
     ``may_lag``: whether the source may list a node later without an edit.
     ``may_clear``: whether a failure of the run is due to the source or to unresponsive nodes.
+    ``pause``, ``pause_seconds``: the message about a pause, which says how to end it, and the time that it has left.
     """
 
     nodes: dict[str, AwaitedNode]
     may_lag: bool
     may_clear: bool
+    pause: str
+    pause_seconds: float
 
 
 class MembershipResult(CommonModuleResultKeys):

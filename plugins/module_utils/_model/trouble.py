@@ -20,17 +20,36 @@ def is_node(subject: str) -> bool:
     return subject not in (SOURCE, QUORUM, CLUSTER, RUNS, HOOK, STATE) and not subject.startswith(RESTARTS)
 
 
+class Outsider(NamedTuple):
+    """A listed node that is neither ready nor a working member.
+
+    ``since``: the Unix time at which a run first found it so. Unless ``is_exact``, it may have been so for much longer.
+    ``is_lost``: whether the same pod was a member. ``is_overdue``: whether the time for a start is over.
+    """
+
+    since: float
+    is_exact: bool
+    is_lost: bool
+    is_overdue: bool
+
+    @property
+    def is_fault(self) -> bool:
+        return self.is_lost or self.is_overdue
+
+
 class Symptom(NamedTuple):
     """What is wrong with a subject now.
 
     ``text``: the subject, the cause and the remedy. ``kind``: equal for the nodes that have the same cause.
     ``fact``: a short statement, which the time of the first symptom follows. The text then has no subject.
+    ``since``: the Unix time before which the symptom cannot have begun, as for a new pod that has an old pod's name.
     """
 
     text: str
     limit: float = USUAL_LIMIT
     kind: str = ""
     fact: str = ""
+    since: float = 0.0
 
     def describe(self, since: str = "") -> str:
         if self.fact:
@@ -42,15 +61,11 @@ class Checkup(NamedTuple):
     """What a run has found out about each subject. Nothing is known of the subjects that it omits.
 
     ``excused``: the nodes that may be away, as in maintenance. That neither begins nor ends their trouble.
-    ``outsiders``, ``pods``: in a cluster with a member list, the listed nodes that are neither ready nor working
-    members, and the UID of each listed pod.
     """
 
     symptoms: Mapping[str, Symptom] = frozendict()
     healthy: frozenset[str] = frozenset()
     excused: frozenset[str] = frozenset()
-    outsiders: frozenset[str] = frozenset()
-    pods: Mapping[str, str] = frozendict()
 
 
 class Timer(NamedTuple):

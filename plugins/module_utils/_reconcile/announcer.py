@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .._model.findings import Code, Finding
-from .._model.names import natural_sorted
 from .._model.nodes import COMPLETE, FAILED, READY
 from .._model.policy import Policy
 from .._model.reasons import Verdict
@@ -19,12 +18,10 @@ from .._results.identities import identify_removed_member
 from .._results.record import FLAPPING_REASONS, RunRecord
 from .._results.roster import Sighting, compare_rosters, update_roster
 from .._results.symptoms import Examination, find_terminating
-from .._state.document.clock import format_utc
 from .._state.events.event_log import VERDICT, Event, News
 from .._state.safeguards.maintenance import is_abandoned
 from .._state.topology_state import TopologyState
 lazy from .._model.machines import identify_members
-lazy from .._results.outsiders import describe_outsider, find_outsiders, identify_pods
 
 _FAILURES = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
 """The verdicts that describe one controller, and for which the hook gets ``run_failed``."""
@@ -48,6 +45,8 @@ class Announcer:
 
     def note_outcome(self, record: RunRecord, failure: str) -> None:
         """Keep why the run has failed, or that it has not, with the time after which such a failure is trouble."""
+        if failure and record.may_failure_clear and self._log.will_run_again:
+            return
         limit = QUORUM_LIMIT if record.verdict == Verdict.NO_QUORUM else USUAL_LIMIT
         nodes: frozenset[str] = frozenset()
         if record.verdict == Verdict.NO_NODE_ANSWERS:
@@ -89,19 +88,6 @@ class Announcer:
         record.extras.waiting_events = self._log.waiting_count
         if self._state.store.is_unusable:
             self._conditions = {}
-
-    def describe_overdue(self, seen: Sighting) -> dict[str, str]:
-        """Return a message for each node that has been outside its cluster for longer than a start may take."""
-        outsiders = find_outsiders(seen)
-        if not outsiders:
-            return {}
-        now, pods = self._state.store.clock().wall, identify_pods(seen)
-        timers = self._log.read_troubles(Checkup(outsiders=outsiders, pods=pods), now).timers
-        return {
-            name: describe_outsider(name, format_utc(timers[name].since), seen)
-            for name in natural_sorted(outsiders.intersection(timers) - self._find_in_maintenance(seen))
-            if now - timers[name].since >= START_LIMIT
-        }
 
     def _find_in_maintenance(self, seen: Sighting) -> set[str]:
         """Return the names of the members on which planned work goes on."""

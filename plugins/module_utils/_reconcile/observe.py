@@ -5,9 +5,11 @@
 
 import os
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 
 from .._drivers.base import Driver
 from .._io.debug_log import log_duration
+from .._model.errors import ClusterError
 from .._model.names import is_basename_pattern
 from .._model.nodes import Discovery, Node
 from .._model.observation import Observation
@@ -52,6 +54,19 @@ async def observe(job: Job, draft: Draft, reads_pauses: bool = True) -> Draft:
     if reads_pauses:
         state.pause.read_other_states(discovery, draft.observation, may_be_old=True)
     return draft
+
+
+async def observe_last_members(topology: Topology, driver: Driver, state: TopologyState) -> Observation:
+    """Query the members that this same source last listed, while it is down. Nothing is stored or planned from that."""
+    stored, cluster = state.store.state.last_members, state.pause.cluster
+    # Only the listed nodes can show that another cluster file has the cluster of this state.
+    may_be_foreign = cluster.reads_project and cluster.label and cluster.label not in state.store.state.files
+    needs_source = topology.driver_config.get("transport") == "port_forward"
+    if may_be_foreign or needs_source or not (stored and stored.source == state.recorder.run.exact_source):
+        return Observation({})
+    with log_duration("query the last known members"), suppress(ClusterError):  # the source's failure is reported
+        return await read_cluster(driver, state, topology.policy, Discovery.complete(stored.nodes), stored.nodes)
+    return Observation({})
 
 
 def store_observation(job: Job, draft: Draft, stage: Stage, extras: Extras) -> None:

@@ -12,7 +12,7 @@ from .._drivers.base import Driver
 from .._io.run_context import RunMode
 from .._model.errors import ClusterError, RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
-from .._model.nodes import READY, Discovery
+from .._model.nodes import FAILED, READY, Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.reasons import Reason
@@ -26,6 +26,7 @@ from .announcer import Announcer
 from .apply.executor import PlanExecutor
 from .job import Job, LastSeen, PollSource, WorkLeft
 from .named_members import NamedMembers
+from .observe import observe_last_members
 from .round import Round
 lazy from .._model.machines import identify_members
 lazy from .._rules.stopping import StopRules
@@ -88,6 +89,11 @@ class Reconciler:
         try:
             await self._run_round(RunMode.INSPECT, WorkLeft(), None)
             await self._record_ok_to_stop()
+        except RoundAborted:
+            if self.record.discovery and self.record.discovery.status == FAILED:
+                with self.record.phases.measure("observe"):
+                    self.record.observation = await observe_last_members(self._topology, self.driver, self._state)
+            raise
         finally:
             self.record.extras.past_changes = self._state.run_log.read_recent_changes()
             self.record.extras.history = self._state.run_log.read_recent_events()
@@ -164,7 +170,7 @@ class Reconciler:
         self._state.store.mode = mode
         self.driver.start_run()
         self._announcer.start_run()
-        self.record.describe_overdue = self._announcer.describe_overdue
+        self.record.find_outsiders = self._state.recorder.find_outsiders
         self.record.find_in_maintenance = self._find_in_maintenance
         self._executor.harm.start_run()
 

@@ -8,21 +8,23 @@ from typing import Any
 
 from .._config.values import parse_duration
 from .._model.errors import OptionError
+from .._model.findings import Finding
 from .._model.machines import identify_members
 from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery, Node
 from .._model.options import Topology
-from .._model.plan import KEEP
-from .._model.reasons import NodeState
+from .._model.plan import CONNECT, KEEP
+from .._model.reasons import NodeState, Reason
 from .._model.results import AwaitedNode, WaitStatus
 from .._planner.named_removals import find_members
 from .._results.nodes import describe_missing_links
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
+lazy from .._io.commands import renderer_for
 
 WAIT_STATUS = "_wait_status"
 """The result key that the action plugin removes."""
 REPEATED = "repeated"
-"""The value of ``wait_timeout`` in each run of a task but the first. The action plugin refuses it from a user."""
+"""The value of ``wait_timeout`` when a task repeats its run. The action plugin refuses it from a user."""
 _FORMER_FOR = 3600.0
 """Seconds for which a member that has left may only be restarting. Its host may later get another purpose."""
 
@@ -40,12 +42,15 @@ def parse_wait_timeout(params: Mapping[str, Any]) -> float:
 class WaitReporter:
     """Describes the nodes after a run. Create it before the run, which replaces the stored members.
 
-    :param is_repeated: whether the task has run before. Such a run hastens no removal and raises no alarm.
+    :param params: the module's arguments. A repeated run hastens no removal and raises no alarm. Only a run that the
+        task will not repeat stores a failure that may clear.
     """
 
-    def __init__(self, topology: Topology, state: TopologyState, is_repeated: bool) -> None:
+    def __init__(self, topology: Topology, state: TopologyState, params: Mapping[str, Any]) -> None:
+        is_repeated = params["wait_timeout"] == REPEATED
+        state.events.will_run_again = is_repeated or parse_wait_timeout(params) > 0
         state.events.reports_trouble = state.recorder.counts_time = not is_repeated
-        self._named, self._state = topology.policy.remove or (), state
+        self._topology, self._named, self._state = topology, topology.policy.remove or (), state
         stored = state.store.state
         self._addresses: dict[str, str | None] = {
             **{name: one.address for name, one in stored.known_nodes.processes.items()},
@@ -68,6 +73,7 @@ class WaitReporter:
             causes[name] = f"the source does not list it, and {causes[name]}"
         if discovery.status == FAILED:
             causes = dict.fromkeys(names, "the source could not be read")
+        held, (pause, seconds) = _find_held_by_pause(record), self._describe_pause()
         is_final_list = discovery.status == COMPLETE and not may_lag
         nodes: dict[str, AwaitedNode] = {
             name: {
@@ -78,10 +84,27 @@ class WaitReporter:
                 "is_listed": name in listed,
                 "is_retired": name not in listed and (is_final_list or departures.get(name, False)),
                 "is_named": name in named,
+                "is_held_by_pause": name in held,
             }
             for name, one in identities.items()
         }
-        return {"nodes": nodes, "may_lag": may_lag, "may_clear": record.may_failure_clear}
+        return {
+            "nodes": nodes,
+            "may_lag": may_lag,
+            "may_clear": record.may_failure_clear,
+            "pause": pause,
+            "pause_seconds": seconds,
+        }
+
+    def _describe_pause(self) -> tuple[str, float]:
+        if not (pause := self._state.pause.find_pause()):
+            return "", 0.0
+        is_configured = pause.until == self._topology.paused_until
+        template = "members.wait_during_paused_until" if is_configured else "members.wait_during_pause"
+        renderer = renderer_for(self._state.context, self._topology.name)
+        return renderer.message(
+            Finding.from_template(template, until=pause.until)
+        ), pause.until - self._state.store.clock().wall
 
     def _find_named(self, record: RunRecord) -> set[str]:
         """Return each name that the nodes in the option ``remove`` have had."""
@@ -92,6 +115,15 @@ class WaitReporter:
             for member in (one for given in given_names for one in find_members(given, observation, known)):
                 named.update((*observation.member_aliases(member), observation.name_in_source(member, known)))
         return named
+
+
+def _find_held_by_pause(record: RunRecord) -> set[str]:
+    """Return the responding nodes that wait for a connect which a pause refuses. A mesh's link has two ends."""
+    refusals = record.plan.refusals if record.plan else ()
+    refused = {one.node for one in refusals if (one.reason, one.refused) == (Reason.PAUSED, CONNECT)}
+    responding = {name for name, one in record.nodes.items() if one.listed and not one.failure}
+    refused &= responding
+    return responding if refused and not record.has_member_table else refused
 
 
 def _explain_unconnected(record: RunRecord, names: Iterable[str]) -> dict[str, str]:

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turns the records of the nodes into the result key ``nodes``, and into the text that ``--diff`` compares."""
 
+import time
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
@@ -64,6 +65,8 @@ def _find_start_of_state(node: NodeRecord, record: RunRecord) -> str | None:
     times, summary = record.extras.node_times, record.extras.state_summary
     if node.listed is False:
         return summary["missing"].get(node.name) if summary else None
+    if outsider := node.outsider:  # the history may be about another pod with this name
+        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(outsider.since)) if outsider.is_exact else None
     if node.state in GOOD_STATES:
         return times.joined.get(node.name)
     return None if node.state in (NodeState.LEAVING, NodeState.UNKNOWN) else times.lost.get(node.name)

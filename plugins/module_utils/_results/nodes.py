@@ -18,6 +18,7 @@ from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Disc
 from .._model.observation import Observation, Unreachable, View
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
 from .._model.reasons import FAULTY_STATES, NodeState, Reason
+from .._model.trouble import Outsider
 from .islands import links_to_report
 from .roster import is_reported_down
 
@@ -41,6 +42,7 @@ class NodeRecord(NamedTuple):
     ``failure``: why the node could not be queried.
     ``island``: the number of the node's group of linked nodes, if it is in one.
     ``defect``: why the node is not a working member, whether or not it should be one.
+    ``outsider``: for a node that is neither ready nor a working member, how long that has lasted.
     """
 
     name: str
@@ -53,6 +55,7 @@ class NodeRecord(NamedTuple):
     failure: Unreachable | None = None
     island: int | None = None
     defect: Finding | None = None
+    outsider: Outsider | None = None
 
     @property
     def is_ready(self) -> bool:
@@ -69,15 +72,14 @@ def build_records(
     discovery: Discovery,
     observation: Observation,
     plan: Plan | None,
-    overdue: Mapping[str, str] = frozendict(),
+    outsiders: Mapping[str, Outsider] = frozendict(),
     in_maintenance: Set[str] = frozenset(),
 ) -> dict[str, NodeRecord]:
     """Return the records by name, sorted.
 
     :param plan: the steps that are still outstanding, or None if no plan was made.
-    :param overdue: a message for each node that is not ready, and may no longer count as starting.
     """
-    cluster = _Cluster(discovery, observation, plan if plan and discovery.status != FAILED else Plan(), overdue)
+    cluster = _Cluster(discovery, observation, plan if plan and discovery.status != FAILED else Plan(), outsiders)
     records = {}
     for name in sorted(cluster.names):
         source = cluster.sources.get(name)
@@ -89,7 +91,7 @@ def build_records(
         member = name in cluster.members if observation.peer_lists else None
         problem, defect = (one and replace(one, nodes=(name,)) for one in (problem, as_wanted[1]))
         step, failure = cluster.steps.get(name), observation.unreachable.get(name)
-        details = source, step, failure, cluster.islands.get(name), defect
+        details = source, step, failure, cluster.islands.get(name), defect, outsiders.get(name)
         records[name] = NodeRecord(name, state, listed, member, problem, *details)
     return records
 
@@ -100,8 +102,10 @@ class _Cluster:
     ``members``: the names in the member table or, in a mesh, the island with the most nodes that runs connect.
     """
 
-    def __init__(self, discovery: Discovery, observation: Observation, plan: Plan, overdue: Mapping[str, str]) -> None:
-        self._observation, self._table, self._overdue = observation, observation.member_table, overdue
+    def __init__(
+        self, discovery: Discovery, observation: Observation, plan: Plan, outsiders: Mapping[str, Outsider]
+    ) -> None:
+        self._observation, self._table, self._outsiders = observation, observation.member_table, outsiders
         self.sources = {node.name: node for node in discovery.nodes}
         self.steps = {one.node: one for one in reversed(plan.actions)}
         self.names = discovery.names.union(self.steps, self._table.by_name if self._table else ())
@@ -144,9 +148,10 @@ class _Cluster:
             return NodeState.UNREACHABLE, problem
         if state == NodeState.MEMBER or not (source and source.state == NOT_READY):
             return state, problem
-        if name in self._overdue:
-            outsider = Finding(self._overdue[name], Code.CLUSTER_FAULT)
-            return (NodeState.APART, outsider) if state in (NodeState.APART, NodeState.JOINING) else (state, problem)
+        if (outsider := self._outsiders.get(name)) and outsider.is_fault:
+            is_left_out = bool(step and step.reason == Reason.NOT_READY and not outsider.is_lost)
+            apart = Finding.from_template("members.not_ready", since=outsider.since, is_left_out=is_left_out)
+            return (NodeState.APART, apart) if state in (NodeState.APART, NodeState.JOINING) else (state, problem)
         # A node that is not ready may be starting, unless it has a vote, or has gone silent with its links still up.
         why = self._observation.unreachable.get(name)
         is_lost = state == NodeState.UNREACHABLE and name in self.members and not (entry or (why and _has_stopped(why)))
@@ -196,7 +201,8 @@ class _Cluster:
                 return False
         elif not table and name in self._observation.responding_or_linked_nodes:
             return False
-        return not why or _has_stopped(why) or not self._may_be_cut_off
+        # The source's own probe of an outsider fails too.
+        return not why or _has_stopped(why) or name in self._outsiders or not self._may_be_cut_off
 
     def _describe_fault(self, name: str) -> str:
         """Return what separates a running node from the cluster, if anything does."""

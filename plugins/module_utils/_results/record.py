@@ -29,6 +29,7 @@ from .._model.results import (
     Step,
     StoredEvent,
 )
+from .._model.trouble import Outsider
 from .._planner.obstacles import Override
 from .._rules.base import Rules
 from .events import Emit, EventCollector
@@ -118,9 +119,7 @@ class RunRecord:
     ``lock_holder``: the other run that is changing the cluster.
     ``harm``: a message for each step that made the cluster worse. The run fails with them.
     ``confirmation_notes``: the notes of the discoveries that confirmed a prune. Only those make the cross-check.
-    ``describe_overdue``: returns a message for each node that has stayed outside the cluster for too long.
-    ``overdue``: those messages for the last observation. They are among the blockers of ``plan``, but not of the plans
-        that are applied or are in ``sightings``.
+    ``outsiders``: the listed nodes that are neither ready nor working members, as ``find_outsiders`` returns them.
 
     :param earlier: the baseline for this run's events. The default is the run's own first observation.
     :param emit: receives an event when the run has been waiting for a long time.
@@ -162,8 +161,8 @@ class RunRecord:
         self.events = EventCollector(earlier.islands, waits_for_links=on_observation is not None)
         self.sightings: list[Sighting] = []
         self.stored_events: list[StoredEvent] = []
-        self.describe_overdue: Callable[[Sighting], Mapping[str, str]] = lambda _seen: {}
-        self.overdue: Mapping[str, str] = {}
+        self.find_outsiders: Callable[[Discovery, Observation], Mapping[str, Outsider]] = lambda *_seen: {}
+        self.outsiders: Mapping[str, Outsider] = {}
         self.find_in_maintenance: Callable[[Discovery, Observation], Set[str]] = lambda *_seen: frozenset()
         self.nodes_before: Mapping[str, NodeRecord] | None = None
         self._nodes: tuple[Sequence[object], Mapping[str, NodeRecord]] = (None, None, None), {}
@@ -183,7 +182,7 @@ class RunRecord:
         readings = self.discovery, self.observation, self.plan
         if self.discovery and not all(map(is_, readings, self._nodes[0], strict=True)):
             away = self.find_in_maintenance(self.discovery, self.observation)
-            self._nodes = readings, build_records(self.discovery, self.observation, self.plan, self.overdue, away)
+            self._nodes = readings, build_records(self.discovery, self.observation, self.plan, self.outsiders, away)
         return self._nodes[1]
 
     def attribute_actions(self, steps: Plan | None = None) -> dict[str, str]:
@@ -206,9 +205,7 @@ class RunRecord:
         self.events.booting = self._find_booting(discovery, observation)
         self.events.record_observation(discovery.names, observation, plan, self.islands)
         self.sightings[1:] = [Sighting(discovery, observation, plan)]
-        self.overdue = {} if rules.is_mesh else self.describe_overdue(self.sightings[-1])
-        if self.overdue:
-            self.plan = replace(plan, blockers=(*plan.blockers, *self.overdue.values()))
+        self.outsiders = self.find_outsiders(discovery, observation)
         if self.nodes_before is None:
             self.nodes_before = self.nodes
         if self.verdict_before is None:

@@ -21,13 +21,13 @@ from .._model.trouble import (
     START_LIMIT,
     USUAL_LIMIT,
     Checkup,
+    Outsider,
     Symptom,
     is_node,
 )
 from .findings import describe_finding
 from .record import RunRecord
 from .roster import Sighting
-lazy from .outsiders import find_outsiders, identify_pods
 
 _EXCUSES = (Reason.NOT_YET, Reason.SAMPLES, Reason.UNCONFIRMED, Reason.PARTIAL, Reason.EMPTY)
 """The refusals that are no trouble of their node. The last two are the source's."""
@@ -65,8 +65,7 @@ class Examination:
         self._discovery, self._observation, self._plan = seen = record.sightings[-1]
         self._steps = {one.node: one for one in reversed(self._plan.actions) if one.kind != KEEP}
         self._terminating = find_terminating(seen)
-        has_list = record.rules is not None and not record.rules.is_mesh
-        self._outsiders, self._pods = (find_outsiders(seen), identify_pods(seen)) if has_list else (frozenset(), {})
+        self._outsiders = record.outsiders
         excuses = (*_EXCUSES, Reason.MAINTENANCE) if in_maintenance else _EXCUSES
         waiting = (name for name, one in self._steps.items() if one.is_draining or one.reason in excuses)
         self._excused = frozenset(in_maintenance).union(name for name in waiting if not self._is_listed_member(name))
@@ -75,11 +74,10 @@ class Examination:
 
     def build_checkup(self, timed: Iterable[str]) -> Checkup:
         """Return the symptoms, and which of the subjects that have a timer are healthy."""
-        unknown, overdue = self._observation.yet_to_respond, self._record.overdue
-        ignored = self._excused | unknown
+        ignored = self._excused | self._observation.yet_to_respond
         symptoms = {name: one for name, one in self._examine_nodes() if name not in ignored}
-        if self._record.verdict == Verdict.NOT_WHOLE:  # the trouble of an overdue node begins with that verdict
-            symptoms.update({name: one._replace(limit=0.0) for name, one in symptoms.items() if name in overdue})
+        for name in symptoms.keys() & self._outsiders.keys() - self._terminating:
+            symptoms[name] = self._time_outsider(symptoms[name], self._outsiders[name])
         symptoms.update(self._examine_cluster(has_sick_node=bool(symptoms)))
         subjects = {*filter(is_node, timed), QUORUM, CLUSTER, SOURCE}
         if QUORUM in symptoms:  # the members may be unable to report their faults
@@ -87,7 +85,14 @@ class Examination:
         if SOURCE in symptoms:  # it may omit a node that is still in trouble
             subjects &= self._discovery.names.union([QUORUM, CLUSTER] if self._observation.peer_lists else ())
         healthy = frozenset(subjects - symptoms.keys() - ignored)
-        return Checkup(symptoms, healthy, self._excused, self._outsiders, self._pods)
+        return Checkup(symptoms, healthy, self._excused)
+
+    def _time_outsider(self, symptom: Symptom, outsider: Outsider) -> Symptom:
+        """Give a new pod its own time, at the end of which its trouble begins together with the verdict."""
+        if outsider.is_lost:
+            return symptom._replace(limit=min(symptom.limit, self._limit_with_lag))
+        is_due = outsider.is_overdue and self._record.verdict == Verdict.NOT_WHOLE
+        return symptom._replace(limit=0.0 if is_due else symptom.limit, since=outsider.since)
 
     def _is_listed_member(self, name: str) -> bool:
         return name in self._discovery.names and name in self._observation.members
@@ -119,7 +124,8 @@ class Examination:
                 limit = CHANGE_LIMIT
             elif is_silent and table and (name not in table.by_name or table.by_name[name].state == UNSTARTED):
                 limit = max(limit, step_limit)  # a new node may have to be added before it can start
-            if is_silent and node.state == NOT_READY and name not in self._crashed:
+            is_pod = name in self._outsiders and node.attributes.get("pod_uid")  # only its UID shows a crash
+            if is_silent and node.state == NOT_READY and (is_pod or name not in self._crashed):
                 limit = max(limit, START_LIMIT)
             if name in self._steps and self._steps[name].reason == Reason.AWAITING_START:
                 continue

@@ -8,7 +8,7 @@ from collections.abc import Collection
 from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Plan
-from .._model.reasons import Reason, Verdict
+from .._model.reasons import NodeState, Reason, Verdict
 from .nodes import NodeRecord
 
 _IN_PROGRESS = frozenset({Reason.AWAITING_START, Reason.UNKNOWN})
@@ -38,7 +38,9 @@ def find_verdicts(
     answered = bool(observation.peer_lists)
     is_locked_out = not answered and any(why.lacks_quorum for why in observation.unreachable.values())
     has_fault = discovery.is_faulty or any(one.is_faulty for one in nodes) or _has_voter_down(observation)
-    is_changing = _is_change_in_progress(plan, observation) or (not has_fault and _is_only_draining(plan))
+    is_changing = _is_change_in_progress(plan, observation) or (
+        not has_fault and (_is_only_draining(plan) or (plan.converged and _are_most_outside_untimed(nodes)))
+    )
     holds = {
         Verdict.NO_NODE_ANSWERS: bool(discovery.nodes and observation.unreachable) and not (answered or is_locked_out),
         Verdict.EMPTY: not discovery.nodes,
@@ -83,6 +85,13 @@ def _is_only_draining(plan: Plan) -> bool:
     """Return True if all that is left to do is to wait for running members that have left the source."""
     outstanding = [action for action in plan.actions if action.kind != KEEP]
     return bool(outstanding) and not plan.blockers and all(action.is_draining for action in outstanding)
+
+
+def _are_most_outside_untimed(nodes: Collection[NodeRecord]) -> bool:
+    """Return True if most listed nodes are no members, and no timer can show whether they have only just started."""
+    listed = [one for one in nodes if one.listed]
+    is_untimed = any(one.outsider and not one.outsider.is_exact for one in listed if one.state == NodeState.JOINING)
+    return is_untimed and 2 * sum(bool(one.outsider or not one.member) for one in listed) > len(listed)
 
 
 def _is_split(nodes: Collection[NodeRecord]) -> bool:

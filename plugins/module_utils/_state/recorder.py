@@ -10,15 +10,17 @@ from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.policy import AbsenceEvidence
+from .._model.trouble import Outsider
 from .._planner.evidence import CachedDnsAnswerDetector
 from .._rules.base import Rules
 from .._strategies.registry import get_capabilities, has_cross_check
 from .copies.project_copies import ProjectCopies
 from .events.schedule_health import read_installed_interval
-from .storage.digests import hash_topology_on_any_controller
+from .storage.digests import hash_sources, hash_topology_on_any_controller
 from .storage.store import StateStore
 from .transitions.advance import advance
 from .transitions.cluster import must_be_durable
+from .transitions.outsiders import find_outsiders
 from .transitions.readings import ClusterReading, Extras, Run, SourceReading, Stage
 from .transitions.timers import open_counter
 
@@ -41,6 +43,7 @@ class Recorder:
             interval=read_installed_interval(),
             is_remote=store.is_remote,
             write_delay=store.write_delay,
+            exact_source=f"{hash_sources(topology)} {topology.driver}",
         )
         self.caches, self.counts_time = CachedDnsAnswerDetector(), True
         self._store, self._copies = store, copies
@@ -86,6 +89,10 @@ class Recorder:
         expected = advance(store.state, reading)
         if expected != store.state:
             store.replace_state(lambda state: advance(state, reading), now, must_be_durable(store.state, expected))
+
+    def find_outsiders(self, discovery: Discovery, observation: Observation) -> dict[str, Outsider]:
+        """Return the listed nodes that are neither ready nor working members, without storing anything."""
+        return find_outsiders(self._store.state, discovery, observation, self._run.policy, self._store.clock().wall)
 
     def measure_absences(self, now: float) -> AbsenceEvidence:
         """Return how long each member has been missing from the source."""

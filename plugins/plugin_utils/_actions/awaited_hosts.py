@@ -30,12 +30,14 @@ class Outstanding(NamedTuple):
     ``unknown_hosts``: the current machines that nothing shows to be nodes.
     ``has_nodes``: whether any host of the play is a node.
     ``later_nodes``: the nodes of the hosts whose turn has not come yet.
+    ``nodes``: the known nodes in ``causes``.
     """
 
     causes: dict[str, str]
     unknown_hosts: list[str]
     has_nodes: bool
-    later_nodes: frozenset[str] = frozenset()
+    later_nodes: frozenset[str]
+    nodes: set[str]
 
 
 class AwaitedHosts:
@@ -69,20 +71,23 @@ class AwaitedHosts:
         if unknown and may_lag and (by_host or self._has_nodes_beyond_limit(nodes)):
             causes, unknown = {f"the node of {host}": _NEVER_LISTED for host in unknown}, []
         if not (by_host or causes):
-            return Outstanding({name: nodes[name]["cause"] for name in listed if nodes[name]["cause"]}, unknown, False)
+            causes = {name: nodes[name]["cause"] for name in listed if nodes[name]["cause"]}
+            return Outstanding(causes, unknown, False, frozenset(), set(causes))
+        names = set()
         for host in filter(by_host.__contains__, self._current):
             if not by_host[host]:
                 causes[f"the node of {host}"] = _NOT_LISTED
             awaited = by_host[host] & listed or self._select_unlisted(host, by_host[host], nodes)
             for name in awaited:
                 if nodes[name]["cause"]:
+                    names.add(name)
                     causes[name if host in (name, *self._discovered) else f"{name} on {host}"] = nodes[name]["cause"]
         if unknown and not any(host in self._machines and host not in by_host for host in self._later):
             # Such a host may have a node under another address. On a later host, that node may not be deployed yet.
             unplaced = {name for name in listed.difference(*by_host.values()) if nodes[name]["cause"]}
             causes |= {name: nodes[name]["cause"] for name in unplaced if not self._match_outside(nodes)[name]}
         later = frozenset(name for host in self._later for name in by_host.get(host, ()))
-        return Outstanding(causes, unknown, True, later)
+        return Outstanding(causes, unknown, True, later, names | (causes.keys() & nodes.keys()))
 
     def _has_nodes_beyond_limit(self, nodes: Mapping[str, AwaitedNode]) -> bool:
         """Return True if the play would have a host that is a node, were it not for ``--limit``."""

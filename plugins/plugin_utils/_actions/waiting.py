@@ -37,6 +37,10 @@ _PAUSE, _LONGEST_PAUSE = 1.0, 30.0
 _REPORT_INTERVAL = 15.0
 _NEW_NODE_GRACE = 15.0
 """Seconds in which a source may begin to list a host of a play that has no node yet."""
+_LAST = "0"
+"""The ``wait_timeout`` of the last run of a wait that fails. Only that run stores a failure that may clear."""
+_GRACE_DURING_PAUSE = 30.0
+"""Seconds in which a node that responds may join by itself, if a pause outlasts the wait."""
 _LATER_HOSTS = "wait_timeout is over, and the play continues only because its later hosts may be the nodes"
 _PASSING_EVENTS = ("connect_failed", "connect_refused", "prune_refused")
 """The events that describe the end of one run, and that the next run repeats if they still apply."""
@@ -68,6 +72,7 @@ class _Wait:
         self._began, self._parent = time.monotonic(), os.getppid()
         self._nodes: dict[str, AwaitedNode] = {}
         self._connects: Counter[str] = Counter()
+        self._held_since: dict[str, float] = {}
         self._reported, self._reported_at = "", -math.inf
 
     @property
@@ -93,7 +98,13 @@ class _Wait:
                 abbreviate_names(outstanding.unknown_hosts) if status["may_lag"] or not outstanding.has_nodes else ""
             )
             may_be_new = unknown and status["may_lag"] and self._elapsed < _NEW_NODE_GRACE
-            if self._task.check_mode or self._elapsed >= self._timeout or not (problem or may_be_new):
+            if problem and status["pause_seconds"] > max(0.0, self._timeout - self._elapsed):
+                problem = f"{problem.rstrip('.')}. Also, {status['pause']}"
+                if self._is_held_too_long(outstanding):
+                    return self._fail(total, f"not connected {_GRACE_DURING_PAUSE:g} s after it responded: {problem}")
+            needs_last_run = is_aborted and self._timeout and arguments["wait_timeout"] != _LAST
+            is_over = self._elapsed >= self._timeout and not needs_last_run
+            if self._task.check_mode or is_over or not (problem or may_be_new):
                 if problem and not self._may_go_on(outstanding, result):
                     return self._fail(total, f"not connected after {self._timeout:g} s (wait_timeout): {problem}")
                 if unknown and not (problem or self._task.check_mode):
@@ -104,12 +115,21 @@ class _Wait:
             if not self._pause(result):
                 return self._fail(total, "interrupted while waiting. It is safe to run again")
             arguments = _arguments_of_next_run(arguments, result)
+            if is_aborted and self._elapsed >= self._timeout:
+                arguments["wait_timeout"] = _LAST
+
+    def _is_held_too_long(self, outstanding: Outstanding) -> bool:
+        """Return True if an awaited node has responded for so long that it will not join by itself."""
+        held = (name for name in outstanding.nodes if self._nodes[name]["is_held_by_pause"])
+        self._held_since = {name: self._held_since.get(name, self._elapsed) for name in held}
+        return any(self._elapsed - since >= _GRACE_DURING_PAUSE for since in self._held_since.values())
 
     def _add_nodes(self, nodes: Mapping[str, AwaitedNode]) -> None:
         """Take a run's nodes. A node stays known for the whole wait, also if the topology stores no state."""
         named = {name for name, node in self._nodes.items() if node["is_named"]}
         for node in self._nodes.values():
-            node["is_listed"], node["cause"] = False, "the source does not list it, and no member lists it"
+            node["is_listed"] = node["is_held_by_pause"] = False
+            node["cause"] = "the source does not list it, and no member lists it"
         for name, node in nodes.items():
             located = node if node["is_listed"] else self._nodes.get(name, node)
             is_named = node["is_named"] or name in named

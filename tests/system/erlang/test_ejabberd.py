@@ -347,8 +347,8 @@ def test_unready_node_that_stays_alone_ends_whole_after_ten_minutes(tmp_path: Pa
             age_timers(tmp_path, seconds)
             result = inspect_cluster(chat, state=open_state(chat, str(tmp_path))).values
             assert result["verdict"] == verdict
-        (reason,) = result["reasons"]
-        assert (reason.startswith(outsider.name), "config.include_not_ready" in reason) == (True, True)
+        (apart,) = (one for one in result["nodes"] if one["state"] == "apart")
+        assert (apart["name"], "config.include_not_ready" in apart["problem"]["message"]) == (outsider.name, True)
         assert inspect_cluster(chat).values["verdict"] == "whole", "without a state, nothing is timed"
         chat = topology([outsider.name, member.name], member.port, **DRIVER)
         assert converge(chat, False, 5, state=open_state(chat, str(tmp_path))).values["verdict"] == "whole"

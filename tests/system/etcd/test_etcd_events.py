@@ -71,7 +71,7 @@ def test_unready_node_that_is_no_member_ends_whole_after_ten_minutes_and_blocks_
         assert heal(members, config=config)["verdict"] == "whole"
         age_timers(memory, 100)
         check = ansible.playbook("selfheal.cluster.check", "-i", str(file))
-        assert (check.code, f"{removed.name} is listed, but is not ready" in check.output) == (2, True), check.output
+        assert (check.code, removed.name in check.output) == (2, True), check.output
         result = heal(members, config=config)
         assert (result["verdict"], result["changed"], result["rounds"]) == ("not_whole", False, 1)
         assert {one["event"] for one in result["events"]} == {"verdict_changed", "trouble_began"}

@@ -117,15 +117,17 @@ def test_waiting_neither_waits_for_a_removal_nor_hastens_it(ansible: Ansible) ->
         assert second["rounds"] > 1
 
 
-def test_repeated_runs_store_no_failure(ansible: Ansible) -> None:
-    with beams(2) as nodes:
-        nodes[1].kill()
-        options = static_mesh(nodes, topology="chat")
-        with _while_waiting(ansible, nodes[0].kill):
-            result = result_of(ansible.task(MEMBERSHIP, wait_timeout=5, **options))
+def test_only_a_wait_that_fails_stores_a_failure(ansible: Ansible) -> None:
+    with beams(1) as nodes:
+        options = static_mesh(nodes[:1], topology="chat")
+        nodes[0].kill()
+        with _while_waiting(ansible, nodes[0].restart):
+            result = result_of(ansible.task(MEMBERSHIP, wait_timeout=30, **options).ok())
+        assert not [one for one in result["events"] if one["event"].startswith("run_")]
+        nodes[0].kill()
+        result = result_of(ansible.task(MEMBERSHIP, wait_timeout=2, **options))
         assert result["verdict"] == "no_node_answers"
-        assert "run_failed" not in [one["event"] for one in result["events"]]
-        assert "run_failed" in [one["event"] for one in result_of(ansible.task(MEMBERSHIP, **options))["events"]]
+        assert [one["event"] for one in result["events"]].count("run_failed") == 1
 
 
 def test_discovered_hosts_wait_for_their_own_nodes(ansible: Ansible, tmp_path: Path) -> None:

@@ -63,6 +63,11 @@ LISTED = frozenset({"app@10.0.0.1", "app@10.0.0.2"})
         ({"known": {"1": "a", "2": "b"}}, "cluster", records.KnownCluster("", {"1": "a", "2": "b"})),
         ({"known": {"1": "a"}}, "cluster", None),
         (
+            {"timed_pods": {"a": "uid"}, "troubles": [{"a": [9.0, 609.0, ""]}, {}, {}, {}]},
+            "outside",
+            {"uid": records.OutsideSince(9.0, True)},
+        ),
+        (
             {"node_lists": [[[2], "ops", 9.0, ["id"], True]]},
             "node_lists",
             [records.NodeList(LISTED, "the schedule", 9.0, ("schedule", "id"), True)],
@@ -111,18 +116,24 @@ def test_state_of_release_2_is_read_and_written_back_whole():
         "app@127.216.0.4",
         "app@127.216.0.1",
     )
-    assert json.loads(encode_state(state, now)) == {
-        **json.loads(written),
-        "never_read": False,
-        "maintenance_ready": {},
-        "maintenance_not_members": {"app@127.216.0.1": None},
-        "omissions": {"app@127.216.0.4": 1},
-        "node_lists": [one[:5] for one in json.loads(written)["node_lists"]],  # without what ordered them
-        "dropped_by": {"app@127.216.0.4": ["6a55115835f3"]},
-        "removed": {},
-        "source_kinds": {},
-        "users": [],
-    }
+    assert (
+        json.loads(encode_state(state, now))
+        == {
+            **{key: value for key, value in json.loads(written).items() if key != "timed_pods"},  # it is empty
+            "member_pods": [],
+            "outside": {},
+            "last_members": None,
+            "never_read": False,
+            "maintenance_ready": {},
+            "maintenance_not_members": {"app@127.216.0.1": None},
+            "omissions": {"app@127.216.0.4": 1},
+            "node_lists": [one[:5] for one in json.loads(written)["node_lists"]],  # without what ordered them
+            "dropped_by": {"app@127.216.0.4": ["6a55115835f3"]},
+            "removed": {},
+            "source_kinds": {},
+            "users": [],
+        }
+    )
 
 
 def stored_list(lacking, copy, is_scheduled=False, is_unapplied=False):

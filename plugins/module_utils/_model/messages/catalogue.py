@@ -6,9 +6,11 @@
 from collections.abc import Callable, Mapping
 
 from .template import Template
+lazy from .members import MEMBERS
 lazy from .planner import PLANNER
 
 AREAS: Mapping[str, Callable[[], Mapping[str, Template]]] = {
+    "members": lambda: MEMBERS,
     "planner": lambda: PLANNER,
 }
 

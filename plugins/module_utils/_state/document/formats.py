@@ -8,7 +8,7 @@ from typing import Any
 
 from ..._model.harm import Baseline, Hold, StepKey
 from ..._model.member_table import DataRevision
-from ..._model.nodes import DnsAnswerMetadata
+from ..._model.nodes import DnsAnswerMetadata, Node
 from ..._model.roster import KnownMember
 from ..._model.trouble import OpenTrouble, Series, Timer, Troubles
 from ..._planner.absence import MissingMember, NodeListSnapshot, OmissionOfRunningMember, PollHistory
@@ -36,11 +36,13 @@ from .records import (
     Eviction,
     HookAttempts,
     KnownCluster,
+    LastMembers,
     LastVerdict,
     ListOwner,
     MaintenanceRecord,
     MemberProcess,
     NodeList,
+    OutsideSince,
     Pause,
     PausedCluster,
     PendingChange,
@@ -138,6 +140,16 @@ def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[s
     }
 
 
+def _encode_node(node: Node, _document: Document) -> list[Any]:
+    return [node.name, node.address, node.port, node.port_is_hint, node.scheme]
+
+
+def _decode_node(stored: Any, _document: Document) -> Node:
+    name, address, port, is_hint, scheme = stored
+    address, scheme = (str(one) if one else None for one in (address, scheme))
+    return Node(str(name), address, port=_check_port(port), port_is_hint=bool(is_hint), scheme=scheme)
+
+
 def _encode_departures(left: Mapping[str, float], document: Document) -> dict[str, float]:
     return {name: TIME.encode(at, document) for name, at in left.items() if document.saved - at < _DEPARTURE_RETENTION}
 
@@ -167,8 +179,10 @@ EVICTION = record(Eviction, TEXT, NUMBER, FLAG)
 HOLD = record(Hold, TEXT, TEXTS, optional(TEXT), TEXT, NUMBER, optional(NUMBER), COUNT, TEXTS)
 DATA_REVISION = record(DataRevision, TEXT, COUNT, FLAG)
 KNOWN_CLUSTER = record(KnownCluster, TEXT, map_of(TEXT))
+LAST_MEMBERS = record(LastMembers, TEXT, list_of(Codec(_encode_node, _decode_node), tuple))
 LIST_OF_COPY = record(NodeList, NODE_LIST, TEXT, NUMBER, TEXTS, FLAG)
 LIST_OWNER = record(ListOwner, TEXT, TEXT, TEXT, NODE_LIST, NODE_LIST)
+OUTSIDE_SINCE = record(OutsideSince, NUMBER, FLAG)
 PAUSE = record(Pause, NUMBER, TEXT, TEXT)
 PAUSED_CLUSTER = record(PausedCluster, TEXT, TEXT, TEXT, TEXT, TEXT, map_of(optional(TEXT)))
 PENDING_CHANGE = record(PendingChange, TEXT, TEXT, TEXT, TIME, TEXT, TEXT)

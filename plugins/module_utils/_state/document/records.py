@@ -6,6 +6,8 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from ..._model.nodes import Node
+
 
 class Pause(NamedTuple):
     """A pause that lasts until the Unix time ``until``, with its reason and its author."""
@@ -78,6 +80,20 @@ class MaintenanceRecord(NamedTuple):
     is_restart_due: bool = False
     ready_before: int = 0
     not_members: tuple[str, ...] | None = None
+
+
+class OutsideSince(NamedTuple):
+    """The Unix time at which a run first found a node outside its cluster, and whether that began shortly before."""
+
+    since: float
+    is_exact: bool
+
+
+class LastMembers(NamedTuple):
+    """The members that a source last listed, and a digest of that source and the driver."""
+
+    source: str
+    nodes: tuple[Node, ...]
 
 
 class PendingChange(NamedTuple):

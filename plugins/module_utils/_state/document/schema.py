@@ -28,10 +28,12 @@ from .records import (
     Definition,
     HookAttempts,
     KnownCluster,
+    LastMembers,
     LastVerdict,
     ListOwner,
     MaintenanceRecord,
     NodeList,
+    OutsideSince,
     Pause,
     PausedCluster,
     PendingChange,
@@ -140,8 +142,12 @@ class State:
     """A digest of that hook in the last scheduled run that had one."""
     troubles: Troubles = _stored(formats.TROUBLES, Troubles)
     """The symptoms that are being timed, and the trouble that has had its event."""
-    timed_pods: dict[str, str] = _stored(map_of(TEXT), dict)
-    """Maps the nodes that have a timer in ``troubles`` to the UIDs of the pods for which those were started."""
+    member_pods: frozenset[str] = _stored(TEXT_SET, frozenset)
+    """The UIDs of the listed pods that have been members."""
+    outside: dict[str, OutsideSince] = _stored(map_of(formats.OUTSIDE_SINCE), dict)
+    """The listed nodes that are neither ready nor members, by their pods' UIDs or else by name."""
+    last_members: LastMembers | None = _optional(formats.LAST_MEMBERS)
+    """Where a read-only run finds the members while the source is down."""
     maintained: frozenset[str] = _stored(TEXT_SET, frozenset)
     """The members whose maintenance has ended since a run last compared the cluster with the roster."""
     known_nodes: KnownNodes = _stored(KNOWN_NODES, KnownNodes, key=_SEVERAL_KEYS, merge=KnownNodes.merge)

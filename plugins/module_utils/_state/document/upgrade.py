@@ -33,6 +33,8 @@ def upgrade(stored: Mapping[str, Any]) -> dict[str, Any]:
         upgraded["node_lists"], upgraded["dropped_by"] = _convert_ordered_lists(stored)
         when = stored["saved"]["time"]
         upgraded["removed"] = {name: [when - age, "an earlier run", ""] for name, age in stored["left"].items()}
+    if pods := stored.get("timed_pods"):
+        upgraded["outside"] = {uid: [stored["troubles"][0][name][0], True] for name, uid in pods.items()}
     if len(stored.get("intent") or ()) == 4:
         upgraded["intent"] = [*stored["intent"], "", ""]
     _owner, events, attempts, holder, until, *_missed = stored.get("backlog") or ("", (), 0, "", 0.0)

@@ -37,7 +37,7 @@ from ..storage.store import StateStore
 from .backlog import MAX_EVENTS, find_failed_event, new_event, with_events
 from .run_log import RunLog
 from .schedule_health import has_schedule
-from .troubles import advance_troubles, find_timed_pods, restart_timers_of_new_pods
+from .troubles import advance_troubles
 lazy from .delivery_order import is_trouble
 lazy from .unsaved_trouble import UnsavedTrouble, reserve_trouble
 
@@ -90,6 +90,7 @@ class EventLog:
     ``hook_id``: a digest of that hook.
     ``is_temporary``: whether the state ends with this run's container.
     ``reports_trouble``: whether this run stores failures and symptoms. It stores recoveries in any case.
+    ``will_run_again``: whether a task repeats the run while it lacks an answer, which is then no failure yet.
     ``mask_secrets``: is applied to each event before it is stored.
 
     :param owner: identifies this run's copy of the project.
@@ -100,7 +101,7 @@ class EventLog:
         self.has_hook: bool | None = None
         self.hook_id = ""
         self.is_temporary = False
-        self.reports_trouble = True
+        self.reports_trouble, self.will_run_again = True, False
         self.mask_secrets: Callable[[Any], Any] = lambda value: value
         self._store, self._log, self._owner, self._warn = store, log, owner, warn
         self._unsaved: deque[Event] = deque(maxlen=MAX_EVENTS)
@@ -129,10 +130,6 @@ class EventLog:
         """Whether this is a run by hand beside a schedule. A person may have another network, cookie or list."""
         return self._log.by == PERSON and has_schedule(self._store.state, self._store.clock().seconds)
 
-    def read_troubles(self, checkup: Checkup, now: float) -> Troubles:
-        """Return the troubles as they apply to the pods in this checkup, without storing anything."""
-        return restart_timers_of_new_pods(self.troubles, self._store.state.timed_pods, checkup, now)
-
     def note_roster(self) -> None:
         """Keep the stored roster for the comparison. Call this before reading the cluster."""
         self.roster = self._store.state.roster
@@ -155,8 +152,6 @@ class EventLog:
         :param limit: the seconds after which such a failure is trouble.
         :param nodes: the nodes that have caused it. Its trouble lasts until they have all recovered.
         """
-        if failure and not self.reports_trouble:
-            return
         is_announced = any(key.startswith(_FAILURE) for key in self._store.state.announced)
         if failure and not self._is_failing:
             self._unsaved.append(self.build_event(RUN_FAILED, None, failure, True))
@@ -287,9 +282,7 @@ class EventLog:
         before, now = self._merge_troubles(state), self._store.clock()
         if self.defers_to_schedule:
             return before, []
-        before = restart_timers_of_new_pods(before, state.timed_pods, checkup, now.wall)
         after, events = advance_troubles(before, checkup, crashed, state.roster or (), now.wall)
-        state.timed_pods = find_timed_pods(after, state.timed_pods, checkup)
         return after, [{**one, **{key: self.mask_secrets(one[key]) for key in ("reason", "nodes")}} for one in events]
 
     def _report(self, events: Sequence[Event]) -> list[StoredEvent]:

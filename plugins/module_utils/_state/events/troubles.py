@@ -61,6 +61,8 @@ def advance_troubles(
     waiting = {}
     for subject, symptom in symptoms.items():
         since, due, event_id = timers.get(subject, Timer(now, now))
+        if since < symptom.since:
+            since = due = symptom.since
         if not event_id:  # a longer limit counts from the start, and a shorter one from now
             waiting[subject] = Timer(since, min(max(due, since + symptom.limit), now + symptom.limit))
     timers.update(waiting)
@@ -75,25 +77,6 @@ def advance_troubles(
         timers.update({one: timers[one]._replace(event_id=began["id"]) for one in subjects})
         events.append(began)
     return Troubles(timers, crashes, announced, _count(relapses, subjects, now)), events
-
-
-def restart_timers_of_new_pods(
-    before: Troubles, timed_pods: Mapping[str, str], checkup: Checkup, now: float
-) -> Troubles:
-    """Give each new pod its own time to join, even if no run has seen its name unlisted or healthy.
-
-    :param timed_pods: the pods for which the timers were started.
-    """
-    known = checkup.outsiders.intersection(before.timers, timed_pods, checkup.pods)
-    new = (name for name in known if timed_pods[name] != checkup.pods[name])
-    restarted = {name: before.timers[name]._replace(since=now, due=now) for name in new}
-    return before._replace(timers={**before.timers, **restarted})
-
-
-def find_timed_pods(after: Troubles, timed_pods: Mapping[str, str], checkup: Checkup) -> dict[str, str]:
-    """Return the pod for which each timer was started, after a run that has restarted the timers of new pods."""
-    kept = {name: pod for name, pod in timed_pods.items() if name not in checkup.outsiders}
-    return {name: pod for name, pod in {**checkup.pods, **kept}.items() if name in after.timers}
 
 
 def _count(before: Mapping[str, Series], subjects: Collection[str], now: float) -> dict[str, Series]:

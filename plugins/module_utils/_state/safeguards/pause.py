@@ -42,8 +42,12 @@ class PauseSwitch:
             return "the state could not be read, and may hold a pause"
         if reread:
             self.read_other_states_again()
+        return describe_pause(last) if (last := self.find_pause()) else None
+
+    def find_pause(self) -> Pause | None:
+        """Return the pause that ends last, if it is not over."""
         last = max(filter(None, (self._configured, self._store.state.pause, self._elsewhere)), default=None)
-        return describe_pause(last) if last and last.until > self._store.clock().wall else None
+        return last if last and last.until > self._store.clock().wall else None
 
     def read_other_states(self, discovery: Discovery, observation: Observation, may_be_old: bool = False) -> None:
         """Find the longest pause that another state has for this cluster.

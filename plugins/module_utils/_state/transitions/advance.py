@@ -14,7 +14,7 @@ discoveries out of order, and count the same seconds of an absence twice.
 from collections.abc import Callable, Sequence
 
 from ..document.schema import State
-from . import claims, cluster, forgetting, list_owners, lists, nodes, pods, runs, timers
+from . import claims, cluster, forgetting, list_owners, lists, nodes, outsiders, pods, runs, timers
 from .readings import ClusterReading, SourceReading, Stage
 
 type Rule[Reading] = Callable[[State, Reading], State]
@@ -48,7 +48,7 @@ _IN_MAINTENANCE: Sequence[Rule[ClusterReading]] = (claims.record_answer, nodes.r
 _IDENTITY: Sequence[Rule[ClusterReading]] = (cluster.record_revision, cluster.record_identity)
 _BY_STAGE = {
     Stage.DRAFT: _AFTER_OBSERVATION,
-    Stage.FINAL: (*_AFTER_OBSERVATION, *_IDENTITY),
+    Stage.FINAL: (*_AFTER_OBSERVATION, outsiders.record_outsiders, nodes.record_last_members, *_IDENTITY),
     Stage.MAINTENANCE: _IN_MAINTENANCE,
     Stage.BEFORE_STOP: _IDENTITY,  # so that the member returns only to this cluster
 }

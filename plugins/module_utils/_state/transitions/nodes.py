@@ -8,12 +8,12 @@ from dataclasses import replace
 
 from ..._model.graph import find_connected_groups
 from ..._model.member_table import RUNS
-from ..._model.nodes import Discovery, Node, pod_of_node
+from ..._model.nodes import COMPLETE, Discovery, Node, pod_of_node
 from ..._model.observation import Observation
 from ..._planner.candidates import prune_candidates
 from ..._planner.protection import update_aliases
 from ..document.known_nodes import KnownNode
-from ..document.records import Eviction, MemberProcess
+from ..document.records import Eviction, LastMembers, MemberProcess
 from ..document.schema import State
 from .list_owners import find_foreign_nodes, shows_processes
 from .lists import select_own
@@ -136,6 +136,20 @@ def record_addresses(state: State, reading: ClusterReading) -> State:
         if node.name in table.running_member_names and node.address not in (None, node.name.partition("@")[2])
     }
     return with_records(state, listed)
+
+
+def record_last_members(state: State, reading: ClusterReading) -> State:
+    """Record how to reach the listed members, if the source is a service that can be down."""
+    discovery, members = reading.discovery, reading.observation.members
+    is_live = any(one.is_generated for one in discovery.parts)
+    if not (is_live and discovery.status == COMPLETE and (reading.has_listed_node_answered or not discovery.nodes)):
+        return state
+    nodes = (
+        Node(one.name, one.address, port=one.port, port_is_hint=one.port_is_hint, scheme=one.scheme)
+        for one in sorted(discovery.nodes, key=lambda one: one.name)
+        if one.name in members
+    )
+    return replace(state, last_members=LastMembers(reading.run.exact_source, tuple(nodes)))
 
 
 def record_processes(state: State, reading: ClusterReading) -> State:

@@ -78,6 +78,7 @@ class Run:
     """The run that has made a reading.
 
     ``source``: a digest of the topology's sources, driver and scope. ``job``: the ID of a one-off job.
+    ``exact_source``: a digest of the sources and the driver that also covers how the controller reaches the sources.
     ``is_read_only``: whether the run stores only evidence, as ``status`` does.
     ``interval``: the seconds between the runs of the installed schedule, if they are known.
     ``counts_time``: whether the run's polls bring a removal closer.
@@ -94,6 +95,7 @@ class Run:
     counts_time: bool = True
     is_remote: bool = False
     write_delay: float = 0.0
+    exact_source: str = ""
 
 
 class SourceReading(NamedTuple):

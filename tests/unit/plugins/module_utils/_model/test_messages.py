@@ -25,6 +25,7 @@ TEMPLATES = {f"{area}.{name}": one for area, load in AREAS.items() for name, one
 NOW = 1_799_547_900.0  # 2027-01-10 02:25 UTC
 REPORT = Renderer(lambda name: name.partition("@")[2] or name, now=NOW)
 EXAMPLES: dict[str, dict[str, Any]] = {
+    "members": {"since": NOW - 900, "until": NOW + 7200, "restarted": ("chat@web1",)},
     "planner": {},
 }
 """An example of each fact, by area. A fact that only chooses a part of a text needs none."""

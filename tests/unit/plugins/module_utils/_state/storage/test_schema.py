@@ -8,7 +8,7 @@ import json
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Baseline, Hold, StepKey
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DataRevision
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import DnsAnswerMetadata
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import DnsAnswerMetadata, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.roster import KnownMember
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.trouble import (
     OpenTrouble,
@@ -31,11 +31,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.r
     Eviction,
     HookAttempts,
     KnownCluster,
+    LastMembers,
     LastVerdict,
     ListOwner,
     MaintenanceRecord,
     MemberProcess,
     NodeList,
+    OutsideSince,
     Pause,
     PausedCluster,
     PendingChange,
@@ -75,7 +77,11 @@ EVERY_FIELD = State(
     roster_owner="the schedule",
     schedule_hook="3fa1",
     maintained=frozenset("a"),
-    timed_pods={"a": "uid"},
+    member_pods=frozenset(["uid"]),
+    outside={"uid": OutsideSince(1e9, True)},
+    last_members=LastMembers(
+        "digest", (Node("a", "10.0.0.1", port=2379, port_is_hint=True, scheme="https"), Node("b"))
+    ),
     troubles=Troubles(
         {"a": Timer(1.0, 2.0, "id")},
         {"a": Series(2, 1.0, 3.0)},

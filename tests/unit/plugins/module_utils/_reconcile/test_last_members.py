@@ -1,0 +1,80 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""While the source is down, a read-only run queries the members that the same source last listed."""
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_results import info_result
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+
+from tests.harness.simulation.cluster import Cluster, SimulatedDriver
+from tests.harness.simulation.hooked_runs import HookedRuns
+
+NAMES = A, B, C = [f"app@{host}" for host in "abc"]
+NODES = [Node(name, f"10.0.0.{number}", port=4370, scheme="https") for number, name in enumerate(NAMES)]
+DNS = {"strategy": "dns", "config": {"query": "chat.example.net", "node_basename": "app"}}
+DOWN = Discovery.failed(["SERVFAIL"])
+
+
+@pytest.fixture
+def queried(monkeypatch):
+    """The nodes of each observation."""
+    calls, observe = [], SimulatedDriver.observe
+    monkeypatch.setattr(SimulatedDriver, "observe", lambda *all: calls.append(list(all[1])) or observe(*all))
+    return calls
+
+
+@pytest.fixture
+def runs(tmp_path):
+    made = HookedRuns(tmp_path, Cluster(NAMES), **DNS)
+    made.converge(Discovery.complete([*NODES, Node("app@never", state="not_ready")]).derive(is_generated=True))
+    return made
+
+
+def inspect_in_outage(runs):
+    record = RunRecord("chat", False)
+    with pytest.raises(RoundAborted, match="discovery failed"):
+        runs._run(record, DOWN, Reconciler.inspect)
+    return info_result(record)
+
+
+def test_last_members_are_queried_where_the_source_listed_them(runs, queried):
+    result = inspect_in_outage(runs)
+    assert (result["verdict"], result["plan"], result["ok_to_stop"], queried) == ("discovery_failed", [], {}, [NODES])
+    assert [(one["name"], one["listed"], one["state"]) for one in result["nodes"]] == [
+        (name, None, "member") for name in NAMES
+    ]
+
+
+def test_lost_member_shows_and_moves_nothing_in_the_state(runs):
+    inspect_in_outage(runs)
+    before = runs.open_state().store.state
+    runs.cluster.isolate(C)
+    runs.cluster.alive.remove(C)
+    result = inspect_in_outage(runs)
+    assert [one["state"] for one in result["nodes"]] == ["member", "member", "unreachable"]
+    assert replace(runs.open_state().store.state, gaps=before.gaps, schedule_gaps=before.schedule_gaps) == before
+
+
+def test_converge_queries_no_node(runs, queried):
+    runs.fail()
+    assert queried == []
+
+
+def test_members_of_another_source_are_not_queried(runs, queried):
+    source = replace(runs.topology.source, config={**runs.topology.source.config, "query": "other.example.net"})
+    runs.topology = replace(runs.topology, source=source)  # as in a ConfigMap, the name alone selects the state
+    assert [inspect_in_outage(runs)["nodes"] for _run in range(2)] == [[], []]
+    assert queried == []
+
+
+def test_members_that_another_cluster_file_has_listed_are_not_queried(runs, queried, monkeypatch):
+    state = runs.open_state()
+    state.pause.cluster.reads_project, state.pause.cluster.label = True, "staging/chat.cluster.yml"
+    monkeypatch.setattr(runs, "open_state", lambda: state)
+    assert (inspect_in_outage(runs)["nodes"], queried) == ([], [])
