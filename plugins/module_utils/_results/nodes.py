@@ -256,12 +256,9 @@ def attribute_actions(actions: Sequence[Action], before: Mapping[str, NodeRecord
 
     :param before: the records before the steps.
     """
-
-    def select(state: NodeState) -> set[str]:
-        return {name for name, one in before.items() if one.state == state}
-
     links = [one for one in actions if one.kind == CONNECT]
-    apart, members = select(NodeState.APART), select(NodeState.MEMBER)
+    apart = {name for name, one in before.items() if one.state == NodeState.APART}
+    members = {name for name, one in before.items() if one.member} - apart
     joined = apart.intersection(one.observer for one in links)
     joined.update(one.node for one in links if not (one.node in members and one.observer in apart))
     islands = {before[name].island for name in joined & apart} - {None, *(before[name].island for name in members)}
