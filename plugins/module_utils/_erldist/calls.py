@@ -77,7 +77,7 @@ class PendingCalls:
     ``pid``: our process ID, to which the node sends replies and notices.
 
     :param own_name: our node name from the handshake. Replies are addressed to this node.
-    :param where: node, address and port, for messages.
+    :param where: the node's name, for messages.
     """
 
     def __init__(self, own_name: str, creation: int, where: str) -> None:

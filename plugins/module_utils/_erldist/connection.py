@@ -111,23 +111,15 @@ class NodeConnection(asyncio.Protocol):
         deadline = asyncio.get_running_loop().time() + timeout
         short_name, at, host = name.partition("@")
         if not (short_name and at and host):
-            raise NodeUnreachable(
-                evidence=f"{name!r} is not a node name such as 'app@10.0.0.1'", code=Code.WRONG_IDENTITY
-            )
-        kind = EpmdUnreachable if port is None else NodeUnreachable
-        try:
-            addresses = await resolve_host(address or host, deadline, kind)
-        except kind as error:
-            raise error.naming(name) from None
+            raise NodeUnreachable.at(repr(name), "erlang.invalid_name")
+        addresses = await resolve_host(address or host, deadline, EpmdUnreachable if port is None else NodeUnreachable)
         addresses = (
             list(dict.fromkeys([*addresses, *filter(None, map(parse_ip_literal, others))])) if others else addresses
         )
-        failure: UnreachableError = kind(
-            evidence=f"{name}: host {address or host!r} does not resolve to an IP address", code=Code.NAME_NOT_RESOLVED
-        )
+        failures: list[UnreachableError] = []
 
         async def connect(target: Address, member_port: int, deadline: float, own: str) -> NodeConnection:
-            where = f"{name} ({target.format_with_port(member_port)})"
+            where = target.format_with_port(member_port)
             connection = cls(name, where, cookie, own, first, TlsStream(tls, host, where) if tls else None)
             await connection._connect(dial, target, member_port, deadline, timeout, is_host_up=not port)
             return connection
@@ -138,11 +130,11 @@ class NodeConnection(asyncio.Protocol):
                 connect_as = partial(connect, target, member_port, address_deadline)
                 return await (connect_as(own_name) if own_name else _connect_under_free_name(connect_as))
             except (EpmdUnreachable, NodeUnreachable) as error:
-                failure = error
+                failures.append(error)
             except CookieRejected:
-                await _check_still_listening(name, dial, target, member_port, address_deadline)
+                await _check_still_listening(dial, target, member_port, address_deadline)
                 raise
-        raise failure
+        raise failures[-1]
 
     @property
     def creation(self) -> int:
@@ -160,8 +152,7 @@ class NodeConnection(asyncio.Protocol):
         try:
             sock = await dial(target, port, deadline)
         except OSError as error:
-            subject = f"{self._where} did not accept the connection"
-            failure = build_connect_error(NodeUnreachable, subject, error, is_host_up)
+            failure = build_connect_error(NodeUnreachable, self._where, error, is_host_up=is_host_up)
             failure.is_down = failure.finding.code == Code.PORT_CLOSED
             raise failure from None
         try:
@@ -182,6 +173,7 @@ class NodeConnection(asyncio.Protocol):
 
     def close(self) -> None:
         """Close the connection and fail all pending calls. Safe to call twice."""
+        # A template would make every healthy run compile the messages.
         self._abort_with_error(ConnectionLost(evidence=f"the connection to {self._where} was closed by the driver"))
 
     async def call_all(self, calls: Sequence[RemoteCall], timeout: float) -> list[CallResult]:
@@ -194,9 +186,7 @@ class NodeConnection(asyncio.Protocol):
         :raises UnreachableError: the connection was lost, or the batch timed out.
         """
         if self._close_reason or not self._calls or not self._transport:
-            raise (
-                self._close_reason or ConnectionLost(evidence=f"the connection to {self._where} is not open")
-            ).with_traceback(None)
+            raise (self._close_reason or ConnectionLost.at(self._where, "erlang.not_connected")).with_traceback(None)
         if not calls:
             return []
         check_request_allowed()
@@ -207,7 +197,7 @@ class NodeConnection(asyncio.Protocol):
     async def results_of_calls_sent_with_handshake(self, timeout: float) -> list[CallResult]:
         """Return the results of the calls that were sent with the handshake; see :meth:`call_all`."""
         if not self._calls:
-            raise ConnectionLost(evidence=f"the connection to {self._where} is not open")
+            raise ConnectionLost.at(self._where, "erlang.not_connected")
         return await self._wait_for_results(self._first_batch, self._calls, timeout) if self._first_batch.calls else []
 
     async def _wait_for_results(self, batch: CallBatch, calls: PendingCalls, timeout: float) -> list[CallResult]:
@@ -230,20 +220,13 @@ class NodeConnection(asyncio.Protocol):
             self._transport.write(self._tls.start() if self._tls else self._handshake.start())
 
     def connection_lost(self, exc: Exception | None) -> None:
+        if self.closed:
+            return
         if self._calls:
-            if not self.closed:
-                self.on_change()
-            self._abort_with_error(
-                ConnectionLost(evidence=f"{self._where} closed the connection, or the network dropped it")
-            )
+            self.on_change()
+            self._abort_with_error(ConnectionLost.at(self._where, "erlang.closed"))
         elif self._tls and not self._tls.open:
-            self._abort_with_error(
-                ConnectionLost(
-                    evidence=f"{self._where} closed the connection during the TLS handshake",
-                    remedy="check that it uses TLS",
-                    code=Code.TLS_FAILED,
-                )
-            )
+            self._abort_with_error(ConnectionLost.at(self._where, "stages.tls_closed"))
         else:
             self._abort_with_error(self._handshake.error_for_early_close())
 
@@ -267,9 +250,7 @@ class NodeConnection(asyncio.Protocol):
         except UnreachableError as error:
             self._abort_with_error(error)
         except TermError as error:
-            self._abort_with_error(
-                ProtocolError(evidence=f"{self._where} sent an invalid message: {error}", code=Code.BAD_REPLY)
-            )
+            self._abort_with_error(ProtocolError.at(self._where, "erlang.invalid_message", error=str(error)))
 
     def _decrypt(self, tls: TlsStream, data: bytes) -> bytes:
         """Decrypt received bytes and advance the TLS handshake. On a TLS error, fail the connection and return b''."""
@@ -295,12 +276,10 @@ class NodeConnection(asyncio.Protocol):
         size = int.from_bytes(self._buffer[:header], "big")
         if size > limit and len(self._buffer) >= header:
             if not self._tls and not self._calls and self._buffer.startswith(_TLS_ALERT):
-                raise TlsFailed(evidence=f"{self._where} requires TLS", remedy="set driver_config.tls")
+                raise TlsFailed.at(self._where, "stages.tls_required")
             if self._buffer.startswith(_AMQP):
-                raise ProtocolError(
-                    evidence=f"{self._where} is an AMQP port", remedy="use the node's Erlang distribution port instead"
-                )
-            raise ProtocolError(evidence=f"{self._where} sent a message of {size} bytes, but the limit is {limit}")
+                raise ProtocolError.at(self._where, "erlang.amqp_port")
+            raise ProtocolError.at(self._where, "erlang.message_too_long", size=size, limit=limit)
         if len(self._buffer) < header + size:
             return None
         frame = bytes(self._buffer[header : header + size])
@@ -316,7 +295,7 @@ class NodeConnection(asyncio.Protocol):
             return
         reply = self._handshake.handle_frame(frame)
         if reply:
-            self._after_handshake = PendingCalls(self.own_name, self._handshake.creation, self._where)
+            self._after_handshake = PendingCalls(self.own_name, self._handshake.creation, self.name)
             self._send(reply + self._after_handshake.register_pending_calls_and_encode(self._first_batch))
         if self._handshake.done:
             self._calls = self._after_handshake
@@ -334,13 +313,14 @@ class NodeConnection(asyncio.Protocol):
 
     def _handshake_timeout_error(self, timeout: float) -> CallTimeout:
         if self._tls and not self._tls.open:
-            return self._timeout_error("finish the TLS handshake", timeout, 0, "check that it uses TLS")
+            return self._timeout_error("finish the TLS handshake", timeout, 0, may_lack_tls=True)
         return self._timeout_error("finish the handshake", timeout, 0)
 
-    def _timeout_error(self, what: str, timeout: float, received_before: int, remedy: str = "") -> CallTimeout:
+    def _timeout_error(self, task: str, timeout: float, received_before: int, **facts: bool) -> CallTimeout:
         silent = self._bytes_received == received_before
-        verb = "sent no data and did not" if silent else "did not"
-        return CallTimeout(evidence=f"{self._where} {verb} {what} within {timeout:g} s", remedy=remedy, silent=silent)
+        error = CallTimeout.at(self._where, "erlang.timeout", task=task, seconds=timeout, is_silent=silent, **facts)
+        error.silent = silent
+        return error
 
     def _abort_with_error(self, error: UnreachableError) -> None:
         """Abort the connection and fail all pending calls. Every error and every close goes through this method."""
@@ -381,11 +361,11 @@ async def _connect_under_free_name(connect_as: Callable[[str], Awaitable[NodeCon
             raise closed or error from None  # the first handshake may have used up the time
 
 
-async def _check_still_listening(name: str, dial: Dial, target: Address, port: int, deadline: float) -> None:
+async def _check_still_listening(dial: Dial, target: Address, port: int, deadline: float) -> None:
     """Raise ConnectionLost if a node has exited. Both an exit and a rejected cookie just close the connection."""
     try:
         (await dial(target, port, deadline)).close()
     except ConnectionRefusedError:
-        raise ConnectionLost(evidence=f"{name} stopped during the handshake") from None
+        raise ConnectionLost.at(target.format_with_port(port), "erlang.stopped") from None
     except OSError, UnreachableError:
         return

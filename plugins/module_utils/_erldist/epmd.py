@@ -42,7 +42,7 @@ async def look_up_port(
     :raises NotRegistered: the node is not registered with epmd.
     :raises ProtocolError: the service on that port is not epmd.
     """
-    where = f"epmd on {address.format_with_port(epmd_port)}"
+    where = address.format_with_port(epmd_port)
     name = node.partition("@")[0].encode()
     request = (len(name) + 1).to_bytes(2, "big") + bytes((_PORT2_REQ,)) + name
     response = await _query_epmd(
@@ -50,18 +50,12 @@ async def look_up_port(
     )
     if response[:2] == bytes((_PORT2_RESP, 1)):
         registered = await _try_list_nodes(where, address, epmd_port, deadline, dial)
-        known = f", only {_join_names(registered)}" if registered else ""
-        error = NotRegistered(
-            evidence=f"{where} does not list {name.decode()}{known}", remedy="check that the node is running"
-        )
+        error = NotRegistered.at(where, "erlang.not_running", registered=_join_names(registered or ()))
         error.registered = [basename for basename, _port in registered or ()]
         raise error
     port = _parse_port(response, name)
     if not port:
-        raise ProtocolError(
-            evidence=f"{where} sent an invalid response, so the service is not epmd",
-            remedy="check driver_config.epmd_port",
-        )
+        raise ProtocolError.at(where, "erlang.not_epmd")
     return port
 
 
@@ -73,25 +67,23 @@ async def list_registered_nodes(host: str, epmd_port: int, timeout: float) -> li
     :raises ProtocolError: the service on that port is not epmd, or the response is truncated.
     """
     deadline = asyncio.get_running_loop().time() + timeout
-    failure = EpmdUnreachable(evidence=f"host {host!r} does not resolve to an IP address", code=Code.NAME_NOT_RESOLVED)
+    failures: list[EpmdUnreachable] = []
     for address, address_deadline in split_deadline_among_addresses(
         await resolve_host(host, deadline, EpmdUnreachable), deadline
     ):
-        where = f"epmd on {address.format_with_port(epmd_port)}"
+        where = address.format_with_port(epmd_port)
         try:
             response = await _query_epmd(
                 where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, address_deadline, open_tcp_socket
             )
         except EpmdUnreachable as error:
-            failure = error
+            failures.append(error)
             continue
         entries = _parse_names(response)
         if entries is None:
-            raise ProtocolError(
-                "the service is not epmd, or the response is truncated", evidence=f"{where} sent an invalid response"
-            )
+            raise ProtocolError.at(where, "erlang.bad_epmd_list")
         return entries
-    raise failure
+    raise failures[-1]
 
 
 def describe_names(registered: Sequence[tuple[str, int]]) -> str:
@@ -169,7 +161,7 @@ async def _query_epmd(
     try:
         sock = await dial(address, epmd_port, deadline)
     except OSError as error:
-        failure = build_connect_error(EpmdUnreachable, f"cannot connect to {where}", error)
+        failure = build_connect_error(EpmdUnreachable, where, error, service="epmd")
         failure.is_down = failure.finding.code == Code.PORT_CLOSED
         raise failure from None
     loop, response = asyncio.get_running_loop(), b""
@@ -182,14 +174,10 @@ async def _query_epmd(
                     break
         return response
     except TimeoutError:
-        raise EpmdUnreachable(
-            evidence=f"{where} accepted the connection but did not respond in time",
-            code=Code.UNRESPONSIVE,
-            silent=not response,
-        ) from None
+        failure = EpmdUnreachable.at(where, "erlang.epmd_silent")
+        failure.silent = not response
+        raise failure from None
     except OSError as error:
-        raise EpmdUnreachable(
-            evidence=f"{where} dropped the connection: {error.strerror or error}", code=Code.CONNECTION_LOST
-        ) from None
+        raise EpmdUnreachable.at(where, "erlang.epmd_lost", error=error.strerror or str(error)) from None
     finally:
         sock.close()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Errors of the Erlang distribution client. Each message names the node, its address and the next step."""
+"""Errors of the Erlang distribution client. Their messages are in ``_model/messages/erlang.py``."""
 
 from collections.abc import Sequence
 
@@ -15,7 +15,6 @@ EPMD, PORT, HANDSHAKE, COOKIE = "epmd", "port", "handshake", "cookie"
 class EpmdUnreachable(UnreachableError):
     """The host name does not resolve, or epmd on the host does not respond."""
 
-    default_code = Code.UNREACHABLE
     phase = EPMD
 
 
@@ -23,7 +22,6 @@ class NotRegistered(UnreachableError):
     """epmd responds, but the node is not registered with it. ``registered``: the basenames that are."""
 
     registered: Sequence[str] = ()
-    default_code = Code.NOT_RUNNING
     is_down = True
     phase = PORT
 
@@ -31,20 +29,15 @@ class NotRegistered(UnreachableError):
 class NodeUnreachable(UnreachableError):
     """The node's port does not accept connections, or its host name does not resolve."""
 
-    default_code = Code.UNREACHABLE
     phase = PORT
 
 
 class TlsFailed(UnreachableError):
     """One side rejected the other's certificate, or only one side uses TLS."""
 
-    default_code = Code.TLS_FAILED
-
 
 class HandshakeRefused(UnreachableError):
     """The node refused the driver's connection during the Erlang distribution handshake."""
-
-    default_code = Code.REQUEST_REFUSED
 
 
 class NameInUse(HandshakeRefused):
@@ -54,22 +47,18 @@ class NameInUse(HandshakeRefused):
 class WrongNode(UnreachableError):
     """The node at the address has a different name than expected."""
 
-    default_code = Code.WRONG_IDENTITY
     is_down = True
 
 
 class CookieRejected(UnreachableError):
     """The node's cookie differs from the cluster's cookie that the driver uses."""
 
-    default_code = Code.LOGIN_FAILED
     is_down = True
     phase = COOKIE
 
 
 class ProtocolError(UnreachableError):
     """The peer violated the protocol, or its message exceeds our size limits."""
-
-    default_code = Code.WRONG_PROTOCOL
 
 
 class ConnectionLost(UnreachableError):
@@ -80,8 +69,6 @@ class ConnectionLost(UnreachableError):
 
 class CallTimeout(UnreachableError):
     """A handshake or a call timed out. ``silent`` is True if no data at all arrived in that time."""
-
-    default_code = Code.UNRESPONSIVE
 
 
 class BadRpc(ClusterError):

@@ -16,6 +16,7 @@ import random
 import struct
 from time import monotonic
 
+from .._io.text import make_printable
 from .._model.errors import UnreachableError
 from .errors import ConnectionLost, CookieRejected, HandshakeRefused, NameInUse, ProtocolError, WrongNode
 
@@ -80,7 +81,7 @@ class Handshake:
     """The state machine of one handshake.
 
     :param peer: the full name of the expected node.
-    :param where: node, address and port, for messages.
+    :param where: the address and the port, for messages.
     :param length_bytes: the size of a frame's length prefix: 2 over plain TCP, 4 over TLS.
     """
 
@@ -88,9 +89,7 @@ class Handshake:
 
     def __init__(self, peer: str, where: str, cookie: str, own_name: str, length_bytes: int = 2) -> None:
         if not cookie.isascii() and max(cookie) > "\xff":
-            raise CookieRejected(
-                evidence=f"the cookie for {where} has characters outside Latin-1", remedy="check driver_config.cookie"
-            )
+            raise CookieRejected.at(where, "erlang.invalid_cookie")
         self._peer = peer
         self._where = where
         self._cookie = cookie.encode("latin-1")
@@ -122,24 +121,16 @@ class Handshake:
         """Return the error to report if the peer closes the connection at the current step."""
         if self._step == self._on_acknowledgement and monotonic() - self._began < _SETUP_TIME:
             return self._cookie_rejected_error()
-        return ConnectionLost(evidence=f"{self._where} closed the connection during the handshake")
+        return ConnectionLost.at(self._where, "erlang.closed", in_handshake=True)
 
     def _on_status(self, frame: bytes) -> bytes:
         status = frame[1:]
         if frame[:1] != b"s":
             raise self._protocol_error("something other than a status")
         if status in (b"alive", b"nok"):  # nok: another handshake with that name is under way
-            raise NameInUse(
-                evidence=f"{self._where} is already connected to a node with the driver's name {self.own_name!r}",
-                remedy="choose another driver_config.node_name",
-            )
+            raise NameInUse.at(self._where, "erlang.own_name_in_use", own_name=self.own_name)
         if status == b"not_allowed":
-            raise HandshakeRefused(
-                "either it allows only certain node names, or its version of Erlang/OTP is not supported (the driver "
-                "supports 25 and newer)",
-                evidence=f"{self._where} refuses the connection ({status.decode()})",
-                remedy=f"If the node calls net_kernel:allow/1, add the host '{_OWN_HOST}' to that list",
-            )
+            raise HandshakeRefused.at(self._where, "erlang.not_allowed", own_host=_OWN_HOST)
         if status not in (b"ok", b"ok_simultaneous"):
             raise self._protocol_error("an unknown status")
         self._step = self._on_challenge
@@ -151,8 +142,9 @@ class Handshake:
         _flags, challenge, self.peer_creation = struct.unpack_from(">QII", frame, 1)
         name = _read_name(frame, 17)
         if name != self._peer:
-            text = f"{self._where} answers as {name!r}, which is not the expected node"
-            raise WrongNode(evidence=text, answers_as=name)
+            error = WrongNode.at(make_printable(name), "erlang.other_name")
+            error.answers_as = name
+            raise error
         self._step = self._on_acknowledgement
         return self._add_length_prefix(struct.pack(">cI", b"r", self._challenge) + self._challenge_digest(challenge))
 
@@ -172,18 +164,12 @@ class Handshake:
         return hashlib.md5(self._cookie + b"%d" % challenge, usedforsecurity=False).digest()
 
     def _cookie_rejected_error(self) -> CookieRejected:
-        error = CookieRejected(
-            evidence=f"cookie rejected by {self._where}",
-            remedy="check that driver_config.cookie or cookie_file matches the node's cookie",
-        )
-        error.remedy_on_node = "Other nodes accept the cookie in driver_config, so correct the cookie on the node"
+        error = CookieRejected.at(self._where, "erlang.wrong_cookie")
+        error.facts_if_odd = frozendict(is_odd=True)
         return error
 
     def _protocol_error(self, got: str) -> ProtocolError:
-        return ProtocolError(
-            evidence=f"{self._where} does not use the Erlang distribution protocol of OTP 25 and newer (it sent {got})",
-            remedy="check address and port",
-        )
+        return ProtocolError.at(self._where, "erlang.other_protocol", got=got)
 
 
 def _read_name(data: bytes, position: int) -> str:

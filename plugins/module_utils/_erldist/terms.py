@@ -93,7 +93,7 @@ def parse_node_names(answer: Any, query: str) -> frozenset[str]:
     if answer == []:
         return frozenset()
     if not isinstance(answer, list) or not set(map(type, answer)) <= {Atom}:
-        raise UnreachableError(f"{query} did not return a list of node names")
+        raise UnreachableError.at("not a list of node names", "erlang.invalid_answer", query=query)
     if not all(map(str.isprintable, answer)):
-        raise UnreachableError(f"{query} returned a name with unprintable characters")
+        raise UnreachableError.at("a name with unprintable characters", "erlang.invalid_answer", query=query)
     return frozenset(map(str, answer))

@@ -12,10 +12,10 @@ import ssl
 
 from .._io.tls import TlsSettings, certificate_hosts, matches_host
 from .._io.tls_failures import build_tls_error
+from .._model.names import abbreviate_names
 from .errors import TlsFailed
 
 _MAX_RECORD_BYTES = 16384
-_NAMES_SHOWN = 5
 
 # The first two bytes of an alert or handshake record, in any TLS version (RFC 8446, section 5.1).
 _RECORD_PREFIXES = (b"\x15\x03", b"\x16\x03")
@@ -27,7 +27,7 @@ class TlsStream:
     ``open`` is True once the handshake is done. ``ended`` is True once the member has closed its side.
 
     :param host: the part of the node name after the ``@``, which members also use to verify each other.
-    :param where: node, address and port, for messages.
+    :param where: the address and the port, for messages.
     :raises TlsFailed: ``host`` is not a valid TLS server name.
     """
 
@@ -39,7 +39,7 @@ class TlsStream:
         try:
             self._ssl = tls.context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
         except ValueError:
-            raise TlsFailed(evidence=f"{where}: {host!r} is not a valid TLS server name") from None
+            raise TlsFailed.at(repr(host), "erlang.invalid_server_name") from None
         self.open = False
         self.ended = False
         self._first_bytes = b""
@@ -98,23 +98,13 @@ class TlsStream:
         try:
             names = certificate_hosts(self._ssl.getpeercert() or {})
         except ValueError:
-            raise TlsFailed("the names in its certificate cannot be read", evidence=self._where) from None
+            raise TlsFailed.at(self._where, "stages.certificate_invalid", error="its names cannot be read") from None
         if not matches_host(names, self._host):
             self._outgoing.read()  # discard pending output: in TLS 1.3 it includes our client certificate
-            shown = ", ".join(repr(name) for name in names[:_NAMES_SHOWN]) or "no host at all"
-            more = f" and {len(names) - _NAMES_SHOWN} more" if len(names) > _NAMES_SHOWN else ""
-            raise TlsFailed(
-                evidence=f"{self._where}: its certificate is for {shown}{more}, not for {self._host!r}",
-                remedy=(
-                    "issue a certificate for the host in the node name, or set driver_config.tls.check_hostname to "
-                    "false"
-                ),
-            )
+            hosts = abbreviate_names(map(repr, names)) or "no host at all"
+            raise TlsFailed.at(hosts, "erlang.certificate_for_other_host")
 
     def _convert_error(self, error: ssl.SSLError) -> TlsFailed:
         if self._first_bytes not in _RECORD_PREFIXES:
-            return TlsFailed(
-                evidence=f"{self._where} does not use TLS",
-                remedy="check address and port, run the member with -proto_dist inet_tls, or remove driver_config.tls",
-            )
+            return TlsFailed.at(self._where, "stages.tls_unused", is_erlang=True)
         return build_tls_error(TlsFailed, self._where, error, self._tls)

@@ -15,8 +15,8 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
 from .._model.errors import UnreachableError
-from .._model.findings import Code
-from .._model.stages import explain_network_failure
+from .._model.findings import Code, Fact
+from .text import make_printable
 from .threads import to_thread
 
 
@@ -60,25 +60,18 @@ async def resolve_host(host: str, deadline: float, error: type[UnreachableError]
         async with reply_by(deadline):
             return await to_thread(lambda: _resolve_blocking(host))
     except TimeoutError:
-        raise error(evidence=f"host {host!r}: DNS resolution timed out", code=Code.NAME_NOT_RESOLVED) from None
+        raise error.at(host, "stages.dns_timeout") from None
     except OSError as failure:
-        evidence = f"host {host!r} does not resolve to an IP address: {failure.strerror or failure}"
-        _cause, remedy = explain_network_failure(Code.NAME_NOT_RESOLVED)
-        raise error(evidence=evidence, code=Code.NAME_NOT_RESOLVED, remedy=remedy) from None
+        raise error.at(make_printable(host), "stages.name_not_resolved", error=_describe(failure)) from None
 
 
-def build_connect_error[E: UnreachableError](
-    kind: type[E], subject: str, error: Exception, is_host_up: bool = False
-) -> E:
-    """Return the error for a TCP connection that could not be opened, with the stage that failed.
+def build_connect_error[E: UnreachableError](kind: type[E], where: str, error: Exception, **facts: Fact) -> E:
+    """Return the error for a TCP connection to ``where`` that could not be opened, with the stage that failed."""
+    return kind.at(where, f"stages.{classify_connect_error(error)}", error=_describe(error), **facts)
 
-    :param subject: the start of the evidence, which has the address and the port.
-    :param is_host_up: whether the host has just replied on another port.
-    """
-    code = classify_connect_error(error)
-    fact = "no reply" if code == Code.CONNECT_TIMEOUT else getattr(error, "strerror", None) or str(error)
-    cause, remedy = explain_network_failure(code, is_host_up)
-    return kind(cause, code=code, evidence=f"{subject}: {fact or type(error).__name__}", remedy=remedy)
+
+def _describe(error: Exception) -> str:
+    return getattr(error, "strerror", None) or str(error) or type(error).__name__
 
 
 def classify_connect_error(error: Exception) -> Code:

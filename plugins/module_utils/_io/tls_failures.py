@@ -1,13 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Explains a failed TLS connection to a member, and names the key of ``driver_config.tls`` to change."""
+"""Explains a failed TLS connection to a member."""
 
 import socket
 import ssl
 
 from .._model.errors import UnreachableError
-from .._model.findings import Code
 from .threads import to_thread
 from .tls import TlsSettings
 
@@ -27,29 +26,33 @@ _CLIENT_CERTIFICATE_ALERTS = (
     "UNKNOWN_CA",
     "UNSUPPORTED_CERTIFICATE",
 )
-_CLIENT_CERTIFICATE_OPTIONS = "driver_config.tls.client_cert and client_key"
-_CHECK_VERSIONS = "check that both sides share a TLS version and a cipher"
+_VERIFY_ERRORS = {
+    EXPIRED: "stages.certificate_expired",
+    NOT_YET_VALID: "stages.certificate_too_new",
+    **dict.fromkeys(UNKNOWN_ISSUER, "stages.unknown_ca"),
+}
 _PROBE_TIMEOUT = 1.0
 """Seconds for each step of the handshake that tests why a server closed a connection."""
 
 
 def build_tls_error[E: UnreachableError](kind: type[E], where: str, error: ssl.SSLError, tls: TlsSettings) -> E:
     """Return the error for a failed TLS handshake with the server at ``where``."""
-    cause, reason = "", _reason(error)
-    alert = reason.partition("ALERT_")[2]
     if isinstance(error, ssl.SSLCertVerificationError):
-        evidence, (cause, remedy) = where, _explain_verify_error(error.verify_code, error.verify_message)
-    elif alert:
-        fact, remedy = _explain_alert(alert, tls.has_certificate)
-        evidence = f"{where} {fact} ({_lowercase_words(alert)})"
-    elif reason in NOT_TLS_ERRORS:
-        evidence, remedy = f"{where} does not use TLS", "check the port, or remove driver_config.tls"
-    elif "EOF" in reason:
-        evidence = f"{where} closed the connection during the TLS handshake"
-        remedy = "if the port does not use TLS, remove driver_config.tls"
-    else:
-        evidence, remedy = f"{where}: TLS failed ({_lowercase_words(reason)})", _CHECK_VERSIONS
-    return kind(cause, code=Code.TLS_FAILED, evidence=evidence, remedy=remedy)
+        template = _VERIFY_ERRORS.get(error.verify_code, "stages.certificate_invalid")
+        return kind.at(where, template, error=error.verify_message)
+    reason = _reason(error)
+    alert = reason.partition("ALERT_")[2]
+    if alert in _CLIENT_CERTIFICATE_ALERTS:
+        template = "stages.client_certificate_refused" if tls.has_certificate else "stages.client_certificate_missing"
+        return kind.at(where, template, alert=_lowercase_words(alert))
+    if alert:
+        may_need = alert == "HANDSHAKE_FAILURE" and not tls.has_certificate  # TLS 1.2's "certificate required"
+        return kind.at(where, "stages.tls_refused", alert=_lowercase_words(alert), may_need_certificate=may_need)
+    if reason in NOT_TLS_ERRORS:
+        return kind.at(where, "stages.tls_unused")
+    return kind.at(
+        where, "stages.tls_closed" if "EOF" in reason else "stages.tls_error", error=_lowercase_words(reason)
+    )
 
 
 async def find_tls_cause[E: UnreachableError](
@@ -72,9 +75,7 @@ async def find_tls_cause[E: UnreachableError](
             return build_tls_error(kind, where, error, tls)
     except OSError, ValueError:
         return None
-    if tls:
-        return None
-    return kind(code=Code.TLS_FAILED, evidence=f"{where} requires TLS", remedy="set driver_config.tls")
+    return None if tls else kind.at(where, "stages.tls_required")
 
 
 def _shake_hands(host: str, address: tuple[str, int], tls: TlsSettings | None) -> None:
@@ -85,33 +86,6 @@ def _shake_hands(host: str, address: tuple[str, int], tls: TlsSettings | None) -
     with plain, context.wrap_socket(plain, server_hostname=host) as sock:
         if tls:
             sock.recv(1)  # in TLS 1.3, the alert about a client certificate follows the handshake
-
-
-def _explain_alert(alert: str, has_certificate: bool) -> tuple[str, str]:
-    """Return what the member refuses, and the remedy."""
-    if alert in _CLIENT_CERTIFICATE_ALERTS and has_certificate:
-        return "refuses the driver's certificate", f"check {_CLIENT_CERTIFICATE_OPTIONS}"
-    if alert in _CLIENT_CERTIFICATE_ALERTS:
-        fact = "refuses the connection because the driver has no client certificate"
-        return fact, f"set {_CLIENT_CERTIFICATE_OPTIONS}"
-    remedy = _CHECK_VERSIONS
-    if alert == "HANDSHAKE_FAILURE" and not has_certificate:  # TLS 1.2's alert for "certificate required"
-        remedy = f"if the node requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
-    return "refuses the driver's TLS handshake", remedy
-
-
-def _explain_verify_error(code: int, message: str) -> tuple[str, str]:
-    """Return the cause and the remedy."""
-    if code == EXPIRED:
-        return "the node's certificate or the CA certificate has expired", "renew the expired certificate"
-    if code == NOT_YET_VALID:
-        return "the node's certificate is not valid yet", "check the clocks of this host and of the issuer"
-    if code in UNKNOWN_ISSUER:
-        return (
-            f"the node's certificate is not signed by a trusted CA ({message})",
-            "set driver_config.tls.ca_cert to the certificate of the CA that signed it",
-        )
-    return f"its certificate cannot be trusted: {message}", ""
 
 
 def _reason(error: ssl.SSLError) -> str:

@@ -7,11 +7,10 @@ import shlex
 import sys
 from collections.abc import Generator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import replace
 from importlib.util import find_spec
-from typing import Any
+from typing import Any, Self
 
-from .findings import Code, Finding
+from .findings import Code, Fact, Finding
 
 
 def add_topology_prefix(topology: str, problem: str) -> str:
@@ -76,7 +75,7 @@ class UnreachableError(ClusterError):
     ``refused``: the member's host refused the connection.
     ``lacks_quorum``: the member is running, and cannot be queried because it has no quorum.
     ``has_other_application``: a node that ``driver_config.other_applications`` matches runs at the address instead.
-    ``remedy_on_node``: the remedy if other nodes of the same source respond, so that the topology's options are right.
+    ``facts_if_odd``: the finding's further facts if other nodes of the same source respond.
     """
 
     default_code = Code.BAD_REPLY
@@ -85,7 +84,7 @@ class UnreachableError(ClusterError):
     refused = False
     lacks_quorum = False
     has_other_application = False
-    remedy_on_node = ""
+    facts_if_odd: Mapping[str, Fact] = frozendict()
 
     def __init__(
         self,
@@ -105,17 +104,23 @@ class UnreachableError(ClusterError):
         if is_down is not None:
             self.is_down = is_down
 
+    @classmethod
+    def at(cls, evidence: str, template: str, /, **values: Any) -> Self:
+        """Create the error that a template describes. ``evidence`` is usually the address."""
+        error = cls()
+        error.finding = Finding.from_template(template, evidence=(evidence,), **values)
+        return error
+
+    def explain(self, template: str, **facts: Any) -> None:
+        """Replace the finding with a more exact one for the same evidence."""
+        self.finding = Finding.from_template(template, evidence=self.finding.evidence, **facts)
+
     def __str__(self) -> str:
         return self.finding.reason
 
     @property
     def reason(self) -> str:
         return self.finding.reason
-
-    def naming(self, node: str) -> UnreachableError:
-        """Start the evidence with the name of the node, and return this error."""
-        self.finding = replace(self.finding, evidence=(": ".join((node, *self.finding.evidence)),))
-        return self
 
 
 class PortForwardError(UnreachableError):

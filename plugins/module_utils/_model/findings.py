@@ -194,6 +194,15 @@ class Finding:
         return self.cause or (self.code.summary if isinstance(self.code, Code) else "")
 
     @property
+    def advice(self) -> str:
+        """The whole remedy, including that of the template."""
+        return PLAIN.remedy(self) if self.template else self.remedy
+
+    @property
+    def reason_without_advice(self) -> str:
+        return PLAIN.cause(self) if self.template else replace(self, remedy="").reason
+
+    @property
     def reason(self) -> str:
         """The evidence, the cause and the remedy as one text, to which a renderer adds the subject."""
         if self.template:

@@ -14,15 +14,14 @@ SILENT = "silent"
 
 
 class BrokenPath(NamedTuple):
-    """Two nodes that cannot be linked, because of the network or their cookies. ``cause`` names both nodes.
+    """Two nodes that cannot be linked, because of the network or their cookies.
 
     ``findings``: the first stage that failed, for each direction that failed.
     """
 
     one: str
     other: str
-    cause: str
-    findings: tuple[Finding, ...] = ()
+    findings: tuple[Finding, ...]
 
 
 class DataLoss(NamedTuple):

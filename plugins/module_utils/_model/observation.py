@@ -9,7 +9,7 @@ from functools import cached_property
 from itertools import combinations
 
 from .errors import UnreachableError
-from .findings import Code, Finding
+from .findings import Code, Fact, Finding
 from .member_table import DEAD, UNSTARTED, EmbeddedDatabaseReport, MemberTable
 from .nodes import Discovery
 
@@ -73,7 +73,7 @@ class Unreachable(Finding):
     ``refused``: the node's host refused the connection.
     ``lacks_quorum``: the node is running, and cannot be queried because it has no quorum.
     ``has_other_application``: a node that ``driver_config.other_applications`` matches runs at the address instead.
-    ``remedy_on_node``: the remedy if other nodes of the same source respond, so that the topology's options are right.
+    ``facts_if_odd``: further facts if other nodes of the same source respond, so that the topology's options are right.
     """
 
     code: Code = Code.UNREACHABLE
@@ -84,12 +84,12 @@ class Unreachable(Finding):
     refused: bool = False
     lacks_quorum: bool = False
     has_other_application: bool = False
-    remedy_on_node: str = ""
+    facts_if_odd: Mapping[str, Fact] = frozendict()
 
     @classmethod
     def from_error(cls, error: UnreachableError) -> Unreachable:
         facts = ("silent", "answers_as", "is_down", "phase", "refused", "lacks_quorum", "has_other_application")
-        return cls.from_finding(error.finding, **{name: getattr(error, name) for name in (*facts, "remedy_on_node")})
+        return cls.from_finding(error.finding, **{name: getattr(error, name) for name in (*facts, "facts_if_odd")})
 
 
 @dataclass(frozen=True)

@@ -7,16 +7,17 @@ A connect links every node of one island to every node of the other, so islands 
 """
 
 from collections.abc import Iterator, Mapping, Sequence, Set
+from dataclasses import replace
+from typing import cast
 
 from .._model.findings import Finding
 from .._model.graph import find_connected_groups
 from .._model.harm import BrokenPath, HoldStatus
+from .._model.names import abbreviate_names, natural_sorted
 from .._model.observation import Observation
 from .._model.plan import Action
 from .._model.reasons import Reason
 from .._rules.base import refuse_connect
-
-_MAX_PATHS_SHOWN = 3
 
 
 def find_pairs_to_be_linked(connects: Sequence[Action], observation: Observation) -> Iterator[tuple[str, str]]:
@@ -99,9 +100,31 @@ def _why_paths_are_broken(broken: Sequence[BrokenPath], island: Set[str], accept
     paths = [path for path in broken if _are_split([path.one], [path.other], island, accepted)]
     if not paths:
         return None
-    shown = [path.cause for path in paths[:_MAX_PATHS_SHOWN]]
-    if len(paths) > len(shown):
-        shown.append(f"{len(paths) - len(shown)} more pairs fail too")
-    remedies = dict.fromkeys(one.remedy for path in paths for one in path.findings if one.remedy)
-    cause = "Connecting could split the cluster. This clears when these nodes can connect to each other"
-    return Finding(cause, Reason.NO_PATH, "; ".join(remedies), ("; ".join(shown),))
+    # Of two directions that fail alike, the one from the cluster stands for both.
+    failures: dict[tuple[str, str, str], Finding] = {}
+    for path in paths:
+        for one in sorted(path.findings, key=lambda found: found.observer not in accepted):
+            failures.setdefault((path.one, path.other, one.template), one)
+    return _merge_failures(list(failures.values()), island)
+
+
+def _merge_failures(failures: Sequence[Finding], island: Set[str]) -> Finding:
+    """Return the refusal for the largest group of nodes that fail to reach the same nodes in the same way.
+
+    It names the other paths too. Each has a finding of its own in the plan.
+    """
+    by_source: dict[tuple[str, object, str], list[Finding]] = {}
+    for one in failures:
+        facts = frozendict(one.facts, sources=(), ports=())
+        by_source.setdefault((one.template, facts, str(one.observer)), []).append(one)
+    groups: dict[tuple[str, object, tuple[str, ...]], list[Finding]] = {}
+    for (template, shared, _source), own in by_source.items():
+        groups.setdefault((template, shared, natural_sorted({one.nodes[0] for one in own})), []).extend(own)
+    (_template, _shared, targets), largest = max(groups.items(), key=lambda group: len(group[1]))
+    others = {f"{one.observer} to {one.nodes[0]}" for own in groups.values() if own is not largest for one in own}
+    return replace(largest[0], code=Reason.NO_PATH, nodes=(), observer=None).with_facts(
+        sources=natural_sorted({str(one.observer) for one in largest}),
+        targets=() if len(island) == 1 and island == set(targets) else targets,  # lone nodes share a message
+        ports=natural_sorted({port for one in largest for port in cast(tuple[str, ...], one.facts.get("ports", ()))}),
+        others=abbreviate_names(others),
+    )

@@ -42,10 +42,10 @@ def _blame_odd_nodes(observation: Observation, nodes: Sequence[Node]) -> Observa
     """Advise no change to options that work for other nodes, which would only move the fault to those nodes."""
     working = {node.attributes.get(EXTRA_SOURCE) for node in nodes if node.name in observation.peer_lists}
     blamed = {
-        node.name: replace(why, remedy=why.remedy_on_node)
+        node.name: why.with_facts(**why.facts_if_odd)
         for node in nodes
         if (why := observation.unreachable.get(node.name))
-        and why.remedy_on_node
+        and why.facts_if_odd
         and node.attributes.get(EXTRA_SOURCE) in working
     }
     return replace(observation, unreachable={**observation.unreachable, **blamed}) if blamed else observation
@@ -53,10 +53,8 @@ def _blame_odd_nodes(observation: Observation, nodes: Sequence[Node]) -> Observa
 
 def _blame_cluster_ips(observation: Observation, nodes: Sequence[Node]) -> Observation:
     blamed = {
-        node.name: replace(
-            why,
-            cause=f"{node.attributes[CLUSTER_IP_OF]} is a ClusterIP Service (a virtual IP)",
-            remedy="query its headless Service, which has clusterIP: None",
+        node.name: replace(why, template="stages.cluster_ip", remedy="").with_facts(
+            name=str(node.attributes[CLUSTER_IP_OF])
         )
         for node in nodes
         if CLUSTER_IP_OF in node.attributes

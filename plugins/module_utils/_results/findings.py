@@ -243,9 +243,7 @@ def _follows_from_unreachable_nodes(finding: Finding, unreachable: Mapping[str, 
     """Return True for a connect that was refused, or that failed, only because its nodes cannot be queried."""
     if finding.action != CONNECT or not all(node in unreachable for node in finding.nodes):
         return False
-    of_nodes = {(unreachable[node].cause, unreachable[node].remedy) for node in finding.nodes}
-    has_same_cause = finding.code == Code.PEER_UNREACHABLE and of_nodes == {(finding.cause, finding.remedy)}
-    return has_same_cause or finding.code == Reason.NO_ANSWER
+    return finding.template == "links.unreachable_from_both" or finding.code == Reason.NO_ANSWER
 
 
 def _with_topology(topology: str, messages: Iterable[str]) -> list[str]:

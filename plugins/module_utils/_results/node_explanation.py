@@ -8,7 +8,6 @@ it, and what the user should do next.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
 from typing import Any, NamedTuple
 
 from .._drivers.base import ConnectionPhase
@@ -131,8 +130,7 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: str | None) -
     planned = [action for action in plan.actions if name in (action.node, action.observer)]
     own = [action for action in planned if action.node == name] or planned
     advice = _choose_advice(node is not None, why, own, snapshot)
-    failure = replace(why, remedy="") if why and why.remedy == advice[0] else why
-    yield from _connection_phase_lines(name, failure, snapshot.phases, observed)
+    yield from _connection_phase_lines(name, why, snapshot.phases, observed, advice[0])
     yield from _peer_link_lines(name, observed) if observed.peer_lists else ()
     yield _explanation_line(
         "plan", _describe_plan(name, own) if own or not why else "nothing until the node responds", not own and not why
@@ -161,7 +159,7 @@ def _discovery_line(name: str, node: Node | None, snapshot: RunSnapshot) -> Expl
 
 
 def _connection_phase_lines(
-    name: str, why: Unreachable | None, phases: Sequence[ConnectionPhase], observed: Observation
+    name: str, why: Unreachable | None, phases: Sequence[ConnectionPhase], observed: Observation, advice: str
 ) -> Iterator[ExplanationLine]:
     """Yield a line for each step of connecting to the node, up to and including the step that failed."""
     if name not in observed.peer_lists and not why:
@@ -172,7 +170,8 @@ def _connection_phase_lines(
     failed = _failed_connection_phase(why, phases)
     for phase in phases:
         if why and (phase == failed or not failed):
-            yield _explanation_line(phase.name if failed else "answer", why.reason, False)
+            text = why.reason_without_advice if why.advice == advice else why.reason
+            yield _explanation_line(phase.name if failed else "answer", text, False)
             return
         yield _explanation_line(phase.name, "ok", True)
 
@@ -220,7 +219,7 @@ def _choose_advice(listed: bool, why: Unreachable | None, actions: Sequence[Acti
     if listed and failed and any(action.refused == CONNECT and action.reason != Reason.NO_ANSWER for action in actions):
         return "see the reason on the 'plan' line above", REFUSED
     if listed and failed:
-        return (why and why.remedy) or failed.advice, failed.guide
+        return (why and why.advice) or failed.advice, failed.guide
     if not actions:
         return ("nothing", None) if listed else ("if the node belongs in the cluster, add it to the source", STRATEGIES)
     belongs = "" if listed else "if the node belongs in the cluster, add it to the source; otherwise "

@@ -363,7 +363,8 @@ class RunRecord:
     def abort_for_unreachable_nodes(self, summary: str) -> NoReturn:
         """End the run with an error that says why each node could not be queried."""
         self._is_unreachable_node_fatal = True
-        causes = (f"{abbreviate_names(one.nodes)}: {one.reason}" for one in unreachable_findings(self.observation))
+        found = unreachable_findings(self.observation)
+        causes = (one.reason if one.template else f"{abbreviate_names(one.nodes)}: {one.reason}" for one in found)
         raise RoundAborted(f"{summary}: {'; '.join(causes)}")
 
     @property

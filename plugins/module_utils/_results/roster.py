@@ -8,7 +8,6 @@ A hook may take a member out of a load balancer, so whatever the observation lea
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Set
-from dataclasses import replace
 from typing import NamedTuple
 
 from .._model.findings import NO_ANSWER_CODES, Code
@@ -215,4 +214,4 @@ def _describe_silence(name: str, seen: Sighting) -> str:
         return ""
     if why.code in NO_ANSWER_CODES:
         return _PAST_SUMMARIES.get(why.code, why.code.summary)
-    return replace(why, remedy="").reason
+    return why.reason_without_advice

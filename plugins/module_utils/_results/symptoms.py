@@ -132,7 +132,7 @@ class Examination:
             if is_silent and name in self._former:
                 yield name, self._describe_lost_member(name, why, limit)
             else:
-                remedy = why.remedy or (_START_NODE if is_silent else "")
+                remedy = _START_NODE if is_silent and not why.advice else why.remedy
                 yield name, _build_symptom(name, Finding.from_finding(why, remedy=remedy), limit)
 
     def _describe_lost_member(self, name: str, why: Unreachable, limit: float) -> Symptom:
@@ -142,8 +142,7 @@ class Examination:
         is_down = entry.state == DEAD if entry else why.code in _STOPPED and name not in self._observation.members
         # Starting a server that has lost its data can destroy the other copies.
         remedy = _SEE_STATUS if table or not is_down else "Start it, or remove it from the node list"
-        evidence = why.evidence[0] if why.evidence else why.cause_or_summary
-        evidence = evidence.replace(f"{name}: ", "", 1).replace(f"{name} ", "the node ", 1)
+        evidence = why.evidence[0] if why.evidence and not why.template else why.cause_or_summary
         fact = f"{name} is {'down' if is_down else 'unreachable'}"
         return Symptom(f"{evidence}. {remedy}", limit, f"{is_down} {why.code}", fact)
 

@@ -34,9 +34,8 @@ LINK_ONLY_CALLS = frozenset(CALLS)
 """The calls that a driver can perform using links alone."""
 
 
-def unresponsive_member_message(view: View) -> str:
-    """Return the message that no member is disconnected because a member's clustering process is busy or hung."""
-    return f"{view.busy} on {view.observer} is busy or hung. No member is disconnected until it responds"
+def refuse_for_busy_member(view: View) -> Refusal:
+    return Refusal.from_template("links.member_busy", process=view.busy, member=view.observer)
 
 
 def describe_wait_for_silent_members(observation: Observation) -> str:
@@ -125,8 +124,9 @@ class Rules:
         if not reported_by:
             return None
         view = observation.views[reported_by]
-        unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when that is done"
-        return Refusal(unresponsive_member_message(view) if view.busy else unfinished, Reason.UNSTEADY)
+        if view.busy:
+            return refuse_for_busy_member(view)
+        return Refusal.from_template("links.link_unfinished", member=reported_by)
 
     def _refuse_connects_while_syncing(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
         """Yield a refusal to connect each node whose join or departure another member is still processing.

@@ -11,7 +11,6 @@ from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code, Finding
 from ...module_utils._model.reasons import Reason, Verdict
-from ...module_utils._model.stages import HOST_IS_UP
 from ...module_utils._results.findings import is_repeated_by_refusal
 from ...module_utils._results.operations import verb_for_action
 from .markup import format_time
@@ -52,14 +51,15 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
             tried = " (a member also failed to connect)" if is_tried else ""
             subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
             subject = "cannot use" if one.code in OUTSIDE_CODES else subject
-            text = f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}"
-            is_stale = not one.remedy and all(may_be_stale(name, one, result) for name in one.nodes)
+            subject = "" if one.template else f"{subject} {result.abbreviate_display_names(one.nodes)}: "
+            text = f"{subject}{one.reason}{tried}"
+            is_stale = not one.advice and all(may_be_stale(name, one, result) for name in one.nodes)
             yield Message(f"{text}. {DELETE_IF_GONE}" if is_stale else text, one.nodes)
 
 
 def may_be_gone(finding: Finding, result: TopologyResult) -> bool:
     """Return True if nothing came from a node's host, although other nodes of its mesh respond."""
-    is_silent = finding.code in _SILENT_HOST_CODES and not finding.cause.startswith(HOST_IS_UP)
+    is_silent = finding.code in _SILENT_HOST_CODES and not finding.facts.get("is_host_up")
     return is_silent and bool(result.views) and not result.keeps_table
 
 

@@ -72,7 +72,8 @@ def _summarize_failure(one: TopologyResult) -> str:
 
 def _summarize_finding(found: Finding, code: Code) -> str:
     """Prefer the cause if a node does not run, because another node may be running in its place."""
-    return truncate(found.cause, _MAX_CAUSE_LENGTH) if code == Code.NOT_RUNNING and found.cause else code.summary
+    has_cause = code == Code.NOT_RUNNING and found.cause and found.template != "erlang.not_running"
+    return truncate(found.cause, _MAX_CAUSE_LENGTH) if has_cause else code.summary
 
 
 def _describe_failure(one: TopologyResult) -> str:

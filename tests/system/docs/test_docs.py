@@ -19,6 +19,7 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.cli import Cli
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Finding
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
     parse_hosts_text as hosts_of,
 )
@@ -218,6 +219,12 @@ def _message(block: Block, ansible: Ansible) -> None:
     assert not [clause for clause in clauses if clause not in joined]
 
 
+def _paths(block: Block, ansible: Ansible) -> None:
+    *sources, target = re.findall(r"chat@[\d.]+", block.text)
+    finding = Finding.from_template("links.blocked", sources=tuple(sources), nodes=(target,), ports=("9100",))
+    assert block.text.strip() == f"chat: {finding.reason}."
+
+
 def _inventory_error(block: Block, ansible: Ansible) -> None:
     """Check that the error is one that a unit test provokes."""
     (problem,) = re.findall(r"^\[ERROR\]: topology '\w+': (.+) \(app\.cluster\.yml:\d+\)$", block.text)
@@ -284,6 +291,7 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "the report of a run": (lambda block: bool(re.match(r"\w+: [a-z ]+: \d of \d ", block.text)), _headlines),
     "a node explanation": (lambda block: "\n  discovery  " in block.text, _node_explanation),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _inventory_error),
+    "broken paths": (lambda block: block.text.startswith("chat: ") and " cannot reach " in block.text, _paths),
     "a message": (lambda block: block.text.startswith(("chat: refused to ", "chat: the step to ")), _message),
     "a soak replay": (lambda block: block.text.startswith("scripts/soak "), _soak_replay),
     "hosts of Erlang": (lambda block: block.file == ".hosts.erlang", _hosts),

@@ -28,6 +28,7 @@ from tests.harness.erlang.clusters import (
     run_once,
     topology,
 )
+from tests.harness.findings import templates_in, why_unreachable
 from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
 
@@ -212,7 +213,7 @@ def test_frozen_undesired_node_is_not_pruned() -> None:
         result = heal(staying, policy=NO_GUESTS, driver_config={"timeout": 3})
         assert result["refused"] == [{"node": stray.name, "action": "prune", "operation": None, "reason": "no_answer"}]
         assert (result["changed"], result["converged"]) == (False, False)
-        assert any("no_answer" in warning and stray.name in warning for warning in result["warnings"])
+        assert any(one["code"] == "no_answer" and stray.name in one["nodes"] for one in result["findings"])
         stray.thaw()
         assert lost_links(nodes) == {}
 
@@ -268,9 +269,8 @@ def test_failed_connect_to_a_dead_member_is_reported_with_its_cause() -> None:
         assert not result["converged"]
         events = {event["event"]: event for event in result["events"]}
         assert events.keys() == {"connect_failed", "joined", "member_joined", "verdict_changed"}
-        known = result["unreachable_nodes"][nodes[2].name]
-        assert events["connect_failed"]["reason"].endswith(f"either: {known}")
-        assert "Connection refused" in result["unreachable_nodes"][nodes[2].name]
+        assert "links.unreachable_from_both" in templates_in(result)
+        assert why_unreachable(result, nodes[2].name)["code"] == "port_closed"
 
 
 def test_wrong_cookie_is_reported_for_each_member() -> None:
@@ -278,9 +278,7 @@ def test_wrong_cookie_is_reported_for_each_member() -> None:
         with pytest.raises(RoundError) as caught:
             heal(nodes, driver_config={"cookie": "wrong-cookie"})
         both = ", ".join(node.name for node in nodes)
-        assert f"{both}: the node rejected the login (for example, cookie rejected by {nodes[0].name}" in str(
-            caught.value
-        )
+        assert f"{both} rejected the cookie" in str(caught.value)
         (finding,) = caught.value.result["findings"]
         assert (finding["code"], finding["nodes"]) == ("login_failed", [node.name for node in nodes])
         assert "wrong-cookie" not in str(caught.value)

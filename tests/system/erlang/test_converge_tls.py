@@ -19,6 +19,7 @@ from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, static_mesh
 from tests.harness.erlang.clusters import clear_link_events, heal, heal_after_deleting, lost_links
 from tests.harness.erlang.tls import NodeTls
+from tests.harness.findings import why_unreachable
 from tests.harness.loopback import loopback_addresses
 from tests.harness.messages import mentions
 
@@ -77,7 +78,7 @@ def test_member_with_a_bad_certificate_is_reported_and_the_others_converge(
         assert is_whole(healthy)
         assert result["changed"]
         assert set(result["unreachable_nodes"]) == {expired.name, untrusted.name}
-        assert "has expired: renew" in result["unreachable_nodes"][expired.name]
+        assert why_unreachable(result, expired.name)["template"] == "stages.certificate_expired"
         assert "driver_config.tls.ca_cert" in result["unreachable_nodes"][untrusted.name]
         assert heal(nodes, driver_config=driver_config)["changed"] is False
         assert is_whole(healthy)
@@ -105,11 +106,11 @@ def test_wrong_tls_options_fail_the_run_and_change_nothing(
 ) -> None:
     tls = driver_config["tls"]
     with beams(2, tls=NodeTls(authority)) as nodes:
-        with pytest.raises(RoundError, match="set driver_config.tls.client_cert and client_key"):
+        with pytest.raises(RoundError, match="driver_config.tls.client_cert and client_key"):
             heal(nodes, driver_config={"tls": {"ca_cert": tls["ca_cert"]}})
-        with pytest.raises(RoundError, match="requires TLS.*: set driver_config.tls"):
+        with pytest.raises(RoundError, match="requires TLS"):
             heal(nodes)
-        with pytest.raises(RoundError, match="set driver_config.tls.ca_cert"):
+        with pytest.raises(RoundError, match="driver_config.tls.ca_cert"):
             heal(nodes, driver_config={"tls": {**tls, "ca_cert": None}})
         with pytest.raises(OptionError, match="driver_config.tls.ca_cert: there is no file"):
             heal(nodes, driver_config={"tls": {**tls, "ca_cert": "/nowhere/ca.crt"}})
@@ -166,7 +167,7 @@ def test_certificate_without_the_host_is_reported_and_the_remedy_works(
     assert "server_name_indication" not in plain
     for client in (disable, disable + versions):
         warnings = connect(client)  # newer releases than OTP 25 obey the option, and link the nodes
-        assert not warnings or mentions(warnings, "certificate does not name the host", "despite")
+        assert not warnings or mentions(warnings, "certificate does not name the host", "server_name_indication")
     assert not connect(disable, names_host=True)
 
 

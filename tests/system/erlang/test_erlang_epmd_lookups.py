@@ -14,6 +14,7 @@ import pytest
 
 from tests.harness.erlang.beam import BASENAME, Beam, epmd, running
 from tests.harness.erlang.clusters import run_once, topology
+from tests.harness.findings import why_unreachable
 
 ADDRESS = "127.0.0.1"
 NAMES, PORT = b"n", b"z"
@@ -99,6 +100,5 @@ def test_unregistered_node_is_looked_up_separately_and_reported(registered: tupl
     with relay(port) as server:
         seen = views([*names, gone], server)
     assert seen["read"] == set(names)
-    assert f"does not list {gone.partition('@')[0]}" in seen["unreachable_nodes"][gone]
-    assert "only app0, app1, app2" in seen["unreachable_nodes"][gone]
+    assert why_unreachable(seen, gone)["facts"]["registered"].startswith("app0, app1, app2")
     assert server.kinds == [NAMES, PORT, NAMES]

@@ -49,11 +49,9 @@ def test_node_behind_a_firewall_is_refused_and_the_other_new_node_joins() -> Non
             result = net.converge(nodes, driver_config={"timeout": 2})
             assert refusals(result) == {blocked.name: "no_path"}, result["warnings"]
             assert [pair["node"] for pair in result["connected"]] == [other.name]
-            (cause,) = result["refusal_causes"]
+            (facts,) = (one["facts"] for one in result["findings"] if one["code"] == "no_path")
             # On a busy machine, the blocked node's own tests may not end in time, and only one direction is known.
-            pair = r"(app@\S+) (?:and|cannot reach) (app@\S+) (?:cannot reach each other )?\(no reply"
-            named = set(re.findall(pair, cause["detail"]))
-            assert named == {(one.name, blocked.name) for one in mesh[2:]}, cause
+            assert (set(facts["sources"]), facts["others"]) == ({one.name for one in mesh[2:]}, ""), facts
             assert ("connect_failed", blocked.name) in {(one["event"], one["node"]) for one in result["events"]}
             assert refusals(net.inspect(nodes, driver_config={"timeout": 2})) == {blocked.name: "no_path"}
             assert not blocked.ups(), "the test must not create a link"
@@ -114,7 +112,7 @@ def test_end_of_a_maintenance_does_not_connect_a_node_behind_a_firewall(tmp_path
         connect_from_own_address(nodes)
         with dropping(both_ways(node.address, [mesh[1].address])):
             result = maintain_once(wanted, tmp_path, MaintenanceRequest(node.name, False, 1))
-        assert "cannot reach each other" in result["msg"]
+        assert "cannot reach" in result["msg"]
         assert not node.ups()
         assert "msg" not in maintain_once(wanted, tmp_path, MaintenanceRequest(node.name, False, 60))
         assert lost_links(mesh, but=[node]) == {}
@@ -148,7 +146,8 @@ def test_node_for_which_a_member_has_another_cookie_is_refused(five: list[Beam])
     mesh[2].eval(f"erlang:set_cookie('{new.name}', 'a-cookie-for-one-pair')")
     result = run(five)
     assert refusals(result) == {new.name: "no_path"}
-    assert f"{mesh[2].name} has another cookie for {new.name}" in result["refusal_causes"][0]["detail"]
+    (refusal,) = (one for one in result["findings"] if one["code"] == "no_path")
+    assert (refusal["template"], refusal["facts"]["sources"]) == ("links.own_cookie", [mesh[2].name])
     assert "a-cookie-for-one-pair" not in str(result)
     new.eval(f"erlang:set_cookie('{mesh[2].name}', 'a-cookie-for-one-pair')")
     assert run(five)["verdict"] == "whole"

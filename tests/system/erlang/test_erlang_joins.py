@@ -102,7 +102,7 @@ def test_node_that_cannot_reach_a_member_outside_the_scope_stays_out(tmp_path):
         with dropping(both_ways(new.address, [worker.address]), verdict="reject with tcp reset"):
             warnings = " ".join(run_once(wanted, memory=str(tmp_path))["warnings"])
         assert (bool(new.peers()), lost_links([*mesh, worker])) == (False, {})
-        assert (worker.name in warnings, "was stopped" in warnings) == (True, False), warnings
+        assert (worker.name in warnings, "stopped responding" in warnings) == (True, False), warnings
         run_once(wanted, memory=str(tmp_path))
         wait_whole([*nodes, worker])
 

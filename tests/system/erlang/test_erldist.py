@@ -39,6 +39,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms im
 
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, epmd
 from tests.harness.erlang.calls import connect, rpc, with_connection
+from tests.harness.findings import raises_finding
 from tests.harness.loopback import free_port
 
 OWN_NAME = "selfheal-test@127.0.0.1"
@@ -93,7 +94,7 @@ class TestConnecting:
     def test_client_connects_to_an_erlang_node_over_ipv6(self) -> None:
         with beam("six@::1", "::1", port=free_port("::1")) as six:
             assert call(six, "erlang", "node") == "six@::1"
-            with pytest.raises(CookieRejected, match=rf"six@::1 \(\[::1\]:{six.port}\)"):
+            with raises_finding(CookieRejected, "erlang.wrong_cookie", f"[::1]:{six.port}"):
                 call(six, "erlang", "node", cookie="wrong")
 
     def test_epmd_lists_registered_nodes_with_their_ports(self, registered: Beam, epmd_port: int) -> None:
@@ -272,28 +273,25 @@ class TestCalling:
 
 class TestConnectionErrors:
     def test_wrong_cookie_is_reported_with_the_node_and_the_option(self, node: Beam) -> None:
-        with pytest.raises(CookieRejected) as caught:
+        with raises_finding(CookieRejected, "erlang.wrong_cookie", f"{node.address}:{node.port}") as caught:
             call(node, "erlang", "node", cookie="a-wrong-cookie")
-        where = f"{node.name} ({node.address}:{node.port})"
-        assert f"cookie rejected by {where}" in caught.value.reason
-        assert "driver_config.cookie" in caught.value.reason
         assert "a-wrong-cookie" not in caught.value.reason
         assert not caught.value.silent
 
     def test_node_that_is_not_registered_with_epmd_is_reported(self, registered: Beam, epmd_port: int) -> None:
-        with pytest.raises(NotRegistered, match=f"epmd on 127.0.0.1:{epmd_port} does not list absent"):
+        with raises_finding(NotRegistered, "erlang.not_running", f"127.0.0.1:{epmd_port}"):
             asyncio.run(NodeConnection.open("absent@127.0.0.1", cookie=COOKIE, epmd_port=epmd_port, timeout=20))
 
     def test_missing_epmd_is_reported(self) -> None:
         port = free_port("127.0.0.1")
-        with pytest.raises(EpmdUnreachable, match=f"epmd on 127.0.0.1:{port}: Connection refused"):
+        with raises_finding(EpmdUnreachable, "stages.port_closed", f"127.0.0.1:{port}", service="epmd"):
             asyncio.run(NodeConnection.open("a@127.0.0.1", cookie=COOKIE, epmd_port=port, timeout=20))
-        with pytest.raises(EpmdUnreachable, match="Connection refused"):
+        with raises_finding(EpmdUnreachable, "stages.port_closed"):
             asyncio.run(client_epmd.list_registered_nodes("localhost", port, 20))
 
     def test_closed_distribution_port_is_reported(self) -> None:
         port = free_port("127.0.0.1")
-        with pytest.raises(NodeUnreachable, match=rf"a@127.0.0.1 \(127.0.0.1:{port}\) did not accept the connection"):
+        with raises_finding(NodeUnreachable, "stages.port_closed", f"127.0.0.1:{port}"):
             asyncio.run(NodeConnection.open("a@127.0.0.1", cookie=COOKIE, port=port, timeout=20))
 
     @pytest.mark.long
@@ -302,22 +300,22 @@ class TestConnectionErrors:
         """The cases share one test, because each isolated test starts another pytest."""
         for host in ("x" * 64 + ".invalid", "a\0b", "1:2:3"):
             for port, kind in ((None, EpmdUnreachable), (1, NodeUnreachable)):
-                with subtests.test(host=repr(host), port=port), pytest.raises(kind, match="does not resolve"):
+                with subtests.test(host=repr(host), port=port), raises_finding(kind, "stages.name_not_resolved"):
                     asyncio.run(NodeConnection.open(f"a@{host}", cookie=COOKIE, port=port, timeout=20))
 
     @pytest.mark.parametrize("name", ["app", "@host", "app@", ""])
     def test_invalid_node_name_is_reported(self, name: str) -> None:
-        with pytest.raises(NodeUnreachable, match="is not a node name"):
+        with raises_finding(NodeUnreachable, "erlang.invalid_name"):
             asyncio.run(NodeConnection.open(name, cookie=COOKIE, timeout=20))
 
     def test_node_with_an_unexpected_name_is_reported(self, node: Beam) -> None:
-        with pytest.raises(WrongNode, match=f"answers as '{node.name}'"):
+        with raises_finding(WrongNode, "erlang.other_name", node.name):
             asyncio.run(NodeConnection.open("other@host", node.address, port=node.port, cookie=COOKIE, timeout=20))
 
     def test_handshake_is_refused_if_the_client_is_not_on_the_allow_list_of_the_node(self) -> None:
         with beams(1) as (node,):
             node.eval("net_kernel:allow(['friend@127.0.0.1'])")
-            with pytest.raises(HandshakeRefused, match="not_allowed.*add the host '127.0.0.1'"):
+            with raises_finding(HandshakeRefused, "erlang.not_allowed", own_host="127.0.0.1"):
                 call(node, "erlang", "node")
             assert call(node, "erlang", "node", own_name="friend@127.0.0.1") == node.name
             node.eval("net_kernel:allow(['127.0.0.1'])")  # as the error advises
@@ -330,7 +328,7 @@ class TestConnectionErrors:
                 waiting = asyncio.ensure_future(rpc(connection, "timer", "sleep", [60_000], 60))
                 assert await rpc(connection, "erlang", "node", [], 20) == node.name
                 node.kill()
-                with pytest.raises(ConnectionLost, match="closed the connection"):
+                with raises_finding(ConnectionLost, "erlang.closed"):
                     await waiting
                 assert connection.closed
                 with pytest.raises(ConnectionLost):
@@ -397,7 +395,7 @@ class TestTimeouts:
         release = threading.Event()
         monkeypatch.setattr(socket, "getaddrinfo", lambda *_args, **_options: release.wait(60) and [])
         try:
-            with pytest.raises(EpmdUnreachable, match="a@some.host: host 'some.host': DNS resolution timed out"):
+            with raises_finding(EpmdUnreachable, "stages.dns_timeout", "some.host"):
                 asyncio.run(NodeConnection.open("a@some.host", cookie=COOKIE, timeout=0.2))
         finally:
             release.set()

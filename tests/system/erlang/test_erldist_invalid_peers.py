@@ -28,6 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.tls import Tl
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE
+from tests.harness.findings import raises_finding
 
 type Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
@@ -89,7 +90,7 @@ async def never_replies(reader: asyncio.StreamReader, writer: asyncio.StreamWrit
 
 @pytest.mark.parametrize("answer", [b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\xff" * 70_000, b"\x00\x00", b"\x00\x01s"])
 def test_invalid_handshake_data_is_reported(answer: bytes) -> None:
-    with pytest.raises(ProtocolError, match="app@127.0.0.1"):
+    with pytest.raises(ProtocolError, match="127.0.0.1:"):
         open_at_fake(sends(answer))
 
 
@@ -147,7 +148,7 @@ def test_invalid_epmd_response_is_reported(answer: bytes) -> None:
 
 
 def test_unresponsive_epmd_times_out() -> None:
-    with pytest.raises(EpmdUnreachable, match="did not respond in time") as caught:
+    with raises_finding(EpmdUnreachable, "erlang.epmd_silent") as caught:
         open_at_fake(never_replies, as_epmd=True, timeout=1)
     assert caught.value.silent
     with pytest.raises(EpmdUnreachable) as caught:
@@ -190,21 +191,22 @@ class TestTls:
         return context
 
     @pytest.mark.parametrize(
-        ("answer", "text"),
+        ("answer", "template", "facts"),
         [
-            (b"HTTP/1.1 400 Bad Request\r\n\r\n", "does not use TLS"),
-            (b"\x00\x03sok", "does not use TLS"),
-            (b"\xff" * 70_000, "does not use TLS"),
-            (ALERT + b"\x46", r"refuses the driver's TLS handshake \(protocol version\)"),
-            (ALERT + b"\x28", r"refuses the driver's TLS handshake \(handshake failure\): .*client_cert"),
-            (ALERT + b"\x30", r"the driver has no client certificate \(unknown ca\)"),
-            (b"\x16\x03\x03\x00\x04\x0e\x00\x00\x00", "TLS failed"),
+            (b"HTTP/1.1 400 Bad Request\r\n\r\n", "tls_unused", {}),
+            (b"\x00\x03sok", "tls_unused", {}),
+            (b"\xff" * 70_000, "tls_unused", {}),
+            (ALERT + b"\x46", "tls_refused", {"alert": "protocol version", "may_need_certificate": False}),
+            (ALERT + b"\x28", "tls_refused", {"alert": "handshake failure", "may_need_certificate": True}),
+            (ALERT + b"\x30", "client_certificate_missing", {"alert": "unknown ca"}),
+            (b"\x16\x03\x03\x00\x04\x0e\x00\x00\x00", "tls_error", {}),
         ],
     )
-    def test_invalid_tls_data_or_alert_is_reported(self, tls: TlsSettings, answer: bytes, text: str) -> None:
-        with pytest.raises(TlsFailed, match=text) as caught:
+    def test_invalid_tls_data_or_alert_is_reported(
+        self, tls: TlsSettings, answer: bytes, template: str, facts: dict[str, object]
+    ) -> None:
+        with raises_finding(TlsFailed, f"stages.{template}", **facts) as caught:
             open_at_fake(sends(answer), tls=tls)
-        assert "app@127.0.0.1" in caught.value.reason
         assert not caught.value.silent
 
     def test_peer_that_closes_during_the_tls_handshake_is_reported(self, tls: TlsSettings) -> None:
@@ -223,13 +225,13 @@ class TestTls:
     def test_invalid_handshake_data_inside_tls_is_reported(
         self, tls: TlsSettings, server_context: ssl.SSLContext, answer: bytes
     ) -> None:
-        with pytest.raises(ProtocolError, match="app@127.0.0.1"):
+        with pytest.raises(ProtocolError, match="127.0.0.1:"):
             open_at_fake(sends(answer), tls=tls, server_tls=server_context)
 
     def test_peer_that_closes_after_the_tls_handshake_is_reported(
         self, tls: TlsSettings, server_context: ssl.SSLContext
     ) -> None:
-        with pytest.raises(ConnectionLost, match="closed the connection during the handshake"):
+        with raises_finding(ConnectionLost, "erlang.closed", in_handshake=True):
             open_at_fake(sends(), tls=tls, server_tls=server_context)
 
     def test_slow_peer_inside_tls_cannot_extend_the_timeout(

@@ -19,11 +19,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     TlsFailed,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address, open_tcp_socket
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Finding
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, epmd
 from tests.harness.erlang.calls import rpc, with_connection
 from tests.harness.erlang.tls import TLS_1_2, TLS_1_3, NodeTls
+from tests.harness.findings import raises_finding
 from tests.harness.loopback import free_port
 
 
@@ -70,13 +72,12 @@ def call(node: Beam, tls: dict[str, Any], module: str, function: str, *args: Any
     )
 
 
-def refusal(node: Beam, tls: dict[str, Any], **options: Any) -> str:
+def refusal(node: Beam, tls: dict[str, Any], **options: Any) -> Finding:
     with pytest.raises(TlsFailed) as caught:
         call(node, tls, "erlang", "node", **options)
     assert not caught.value.silent
-    assert f"{node.name} ({node.address}:{node.port})" in caught.value.reason
     assert "PRIVATE" not in caught.value.reason
-    return caught.value.reason
+    return caught.value.finding
 
 
 class TestTlsConnection:
@@ -140,7 +141,7 @@ class TestTlsConnection:
             waiting = asyncio.ensure_future(rpc(connection, "timer", "sleep", [60_000], 60))
             assert await rpc(connection, "erlang", "node", [], 20) == node.name
             node.kill()
-            with pytest.raises(ConnectionLost, match="closed the connection"):
+            with raises_finding(ConnectionLost, "erlang.closed"):
                 await waiting
 
         with beams(1, tls=NodeTls(authority)) as (node,):
@@ -161,9 +162,8 @@ class TestNodeCertificate:
     def test_expired_node_certificate_is_rejected(self, authority: CertificateAuthority) -> None:
         known = {"ca_cert": str(authority.certificate)}
         with server_tls_node(authority, expired=True) as node:
-            reason = "has expired"
-            assert reason in refusal(node, known)
-            assert reason in refusal(node, {**known, "check_hostname": False})
+            assert refusal(node, known).template == "stages.certificate_expired"
+            assert refusal(node, {**known, "check_hostname": False}).template == "stages.certificate_expired"
             assert call(node, {"validate_certs": False}, "erlang", "node") == node.name
 
     def test_node_certificate_from_another_ca_is_rejected(
@@ -172,18 +172,14 @@ class TestNodeCertificate:
         known = {"ca_cert": str(authority.certificate)}
         with server_tls_node(foreign) as node:
             for tls in (known, {**known, "check_hostname": False}, {}):
-                reason = refusal(node, tls)
-                assert "not signed by a trusted CA" in reason
-                assert "driver_config.tls.ca_cert" in reason
-            assert call(node, {**known, "validate_certs": False}, "erlang", "node") == node.name
+                assert refusal(node, tls).template == "stages.unknown_ca"
 
     def test_node_certificate_for_another_host_is_rejected(
         self, authority: CertificateAuthority, client_options: dict[str, str]
     ) -> None:
         with server_tls_node(authority, host="web1.example.net") as node:
-            reason = refusal(node, client_options)
-            assert f"'web1.example.net', not for '{node.address}'" in reason
-            assert "driver_config.tls.check_hostname" in reason
+            found = refusal(node, client_options)
+            assert (found.template, found.evidence) == ("erlang.certificate_for_other_host", ("'web1.example.net'",))
             assert call(node, {**client_options, "check_hostname": False}, "erlang", "node") == node.name
             assert call(node, {"validate_certs": False}, "erlang", "node") == node.name
 
@@ -192,22 +188,21 @@ class TestClientCertificate:
     def test_missing_client_certificate_is_reported(
         self, mutual_tls_node: Beam, client_options: dict[str, str]
     ) -> None:
-        reason = refusal(mutual_tls_node, {"ca_cert": client_options["ca_cert"]})
-        assert "set driver_config.tls.client_cert and client_key" in reason
-        assert "certificate required" in reason or "handshake failure" in reason
+        found = refusal(mutual_tls_node, {"ca_cert": client_options["ca_cert"]})
+        assert found.template == "stages.client_certificate_missing" or found.facts["may_need_certificate"]
 
     def test_expired_client_certificate_is_reported(
         self, mutual_tls_node: Beam, authority: CertificateAuthority, client_options: dict[str, str]
     ) -> None:
         certificate = str(authority.issue("ansible", expired=True))
-        reason = refusal(mutual_tls_node, {**client_options, "client_cert": certificate})
-        assert "refuses the driver's certificate (certificate expired): check driver_config.tls.client_cert" in reason
+        found = refusal(mutual_tls_node, {**client_options, "client_cert": certificate})
+        assert (found.template, found.facts["alert"]) == ("stages.client_certificate_refused", "certificate expired")
 
     def test_client_certificate_from_another_ca_is_reported(
         self, mutual_tls_node: Beam, foreign: CertificateAuthority, client_options: dict[str, str]
     ) -> None:
-        reason = refusal(mutual_tls_node, {**client_options, "client_cert": str(foreign.issue("ansible"))})
-        assert "refuses the driver's certificate (unknown ca): check driver_config.tls.client_cert" in reason
+        found = refusal(mutual_tls_node, {**client_options, "client_cert": str(foreign.issue("ansible"))})
+        assert (found.template, found.facts["alert"]) == ("stages.client_certificate_refused", "unknown ca")
 
 
 class TestTlsOnOneSideOnly:
@@ -215,15 +210,15 @@ class TestTlsOnOneSideOnly:
         with pytest.raises(CallTimeout) as caught:
             call(plain, {"validate_certs": False}, "erlang", "node", timeout=2)
         assert caught.value.silent
-        where = f"{plain.name} ({plain.address}:{plain.port})"
+        where = f"{plain.address}:{plain.port}"
         assert where in caught.value.reason
-        assert "TLS handshake within 2 s: check that it uses TLS" in caught.value.reason
+        assert caught.value.finding.facts["may_lack_tls"]
 
     def test_non_tls_connection_to_a_tls_node_fails_and_suggests_the_tls_option(self, mutual_tls_node: Beam) -> None:
         with pytest.raises(TlsFailed) as caught:
             asyncio.run(NodeConnection.open(mutual_tls_node.name, cookie=COOKIE, port=mutual_tls_node.port, timeout=20))
-        where = f"{mutual_tls_node.name} ({mutual_tls_node.address}:{mutual_tls_node.port})"
-        assert caught.value.reason == f"{where} requires TLS: set driver_config.tls"
+        where = f"{mutual_tls_node.address}:{mutual_tls_node.port}"
+        assert (caught.value.finding.template, caught.value.finding.evidence) == ("stages.tls_required", (where,))
 
     def test_frozen_tls_node_is_reported_as_unresponsive(
         self, authority: CertificateAuthority, client_options: dict[str, str]

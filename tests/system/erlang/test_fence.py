@@ -20,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import MODES, heal, join_by_one_link, keep_reconnecting, lost_links
+from tests.harness.findings import templates_in, why_unreachable
 
 FENCE = {"fence": True, "prune_live": True}
 
@@ -63,14 +64,14 @@ def test_fenced_node_stays_unreachable_in_a_run_with_fencing_disabled() -> None:
         assert heal(staying, policy=FENCE)["converged"]
         result = heal(nodes)
         assert not result["converged"]
-        assert "cookie rejected" in result["unreachable_nodes"][stray.name]
+        assert why_unreachable(result, stray.name)["code"] == "login_failed"
         assert lost_links(staying, but=[stray]) == {}
 
 
 def test_foreign_node_with_another_cookie_is_not_treated_as_fenced() -> None:
     with beams(2) as nodes, beams(1, cookie="another-cookie", port=nodes[0].port) as foreign_nodes:
         result = heal([*nodes, *foreign_nodes], policy=FENCE)
-        assert "cookie rejected" in result["unreachable_nodes"][foreign_nodes[0].name]
+        assert why_unreachable(result, foreign_nodes[0].name)["code"] == "login_failed"
         assert is_whole(nodes)
 
 
@@ -99,7 +100,7 @@ def test_fencing_is_rolled_back_if_not_all_cookies_could_be_changed(monkeypatch:
         *staying, stray = nodes
         result = heal(staying, policy=FENCE)
         assert result["pruned"] == []
-        assert any("could not all be changed" in warning for warning in result["warnings"])
+        assert "links.not_fenced" in templates_in(result)
         assert is_whole(nodes)
         assert lost_links(nodes) == {}
         assert stray.names("[erlang:get_cookie(Node) || Node <- [node() | nodes(known)]]") == {COOKIE}

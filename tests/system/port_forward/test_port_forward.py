@@ -139,22 +139,15 @@ def test_pod_that_stops_reading_does_not_block_closing(api: KubeDouble) -> None:
 
 
 def test_closed_port_is_reported_as_connection_refused(api: KubeDouble, echo: tuple[str, int]) -> None:
-    assert (
-        unreachable_reason(api)
-        == "cannot connect to epmd for chat@10.1.0.1 on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
-    )
     port = free_port(echo[0])
-    reason = unreachable_reason(api, port=port)
-    assert (
-        reason
-        == f"chat@10.1.0.1 (127.0.0.1:{port} of pod 'prod/chat-0') did not accept the connection: Connection refused"
-    )
+    for found, closed in ((failure(api).finding, 4369), (failure(api, port=port).finding, port)):
+        assert (found.code, found.evidence) == ("port_closed", (f"127.0.0.1:{closed} of pod 'prod/chat-0'",))
 
 
 def test_error_names_the_pod_if_the_forwarded_port_is_not_an_erlang_node(
     api: KubeDouble, echo: tuple[str, int]
 ) -> None:
-    assert "(port-forward to pod 'prod/chat-0')" in unreachable_reason(api, port=echo[1])
+    assert "of pod 'prod/chat-0'" in unreachable_reason(api, port=echo[1])
 
 
 def test_kubelet_error_is_reported(api: KubeDouble) -> None:
@@ -162,9 +155,7 @@ def test_kubelet_error_is_reported(api: KubeDouble) -> None:
         raise OSError(errno.ETIMEDOUT, "Connection timed out")
 
     api.forward("chat-0", connect)
-    assert "did not accept the connection: error forwarding port 9100 to pod chat-0" in unreachable_reason(
-        api, port=9100
-    )
+    assert "error forwarding port 9100 to pod chat-0" in unreachable_reason(api, port=9100)
 
 
 @pytest.mark.parametrize(
@@ -200,7 +191,7 @@ def documented_rules(role: str) -> list[dict[str, Any]]:
 
 def test_documented_rbac_rules_are_sufficient_and_minimal(api: KubeDouble) -> None:
     rules = documented_rules("selfheal-reach")
-    refused = "cannot connect to epmd for chat@10.1.0.1 on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
+    refused = "connection refused at 127.0.0.1:4369 of pod 'prod/chat-0' (epmd)"
     api.restrict(rules)
     assert (unreachable_reason(api), unreachable_reason(api, UNLISTED_NODE)) == (refused, refused)
     for rule in rules:
@@ -304,4 +295,4 @@ def test_unresponsive_pod_port_times_out(api: KubeDouble) -> None:
     with near:
         reason = unreachable_reason(api, port=9100, timeout=5)
     assert mentions(reason, "sent no data", "the handshake")
-    assert reason.endswith("(port-forward to pod 'prod/chat-0')")
+    assert reason.endswith("of pod 'prod/chat-0'")

@@ -68,13 +68,13 @@ def test_explanation_of_a_node_with_another_cookie_shows_a_cookie_failure(scenar
     lines = _explain(scenario, scenario.wrong_cookie.name)
     assert (lines["port"], lines["handshake"]) == ("ok", "ok")
     assert lines["cookie"].startswith("cookie rejected by")
-    assert lines["now"].endswith("correct the cookie on the node"), "another cookie would lock out the other nodes"
+    assert lines["now"].endswith("correct it on the node"), "another cookie would lock out the other nodes"
     assert lines["see"].endswith("erlang.rst#the-cookie")
 
 
 def test_explanation_of_a_stopped_node_shows_a_refused_connection(scenario: Scenario) -> None:
     lines = _explain(scenario, scenario.dead)
-    assert lines["port"].endswith("Connection refused")
+    assert lines["port"].startswith("connection refused")
     assert lines["listed by"] == "no member"
     assert lines["now"].startswith("start the node")
 
@@ -87,7 +87,7 @@ def test_explanation_of_an_unlisted_member_shows_that_its_prune_is_unconfirmed(s
 
 def test_explanation_of_a_misnamed_node_shows_its_real_name(scenario: Scenario) -> None:
     lines = _explain(scenario, scenario.renamed.name)
-    assert f"answers as {scenario.renamed.name!r}" in lines["handshake"]
+    assert scenario.renamed.name in lines["handshake"]
     assert lines["now"] == "If it is the right node, list the node as web@…"
 
 

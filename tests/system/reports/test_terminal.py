@@ -135,7 +135,7 @@ def test_summary_table_names_changed_nodes_and_reports_a_failure_once(ansible: A
     shown = run.stdout.splitlines()
     assert f"  chat: connected {first}" in shown
     assert f"  chat: pruned {pruned}" in shown
-    assert any(line.startswith("  chat: no answer from app@127.0.0.99: ") for line in shown)
+    assert any(line.startswith("  chat: app@127.0.0.99 is unreachable: ") for line in shown)
     assert run.output.count("no answer") == 1, run.output
     assert "topology 'chat': app@127.0.0.99" not in run.text
     assert run.output.count("pay: discovery failed, so nothing was changed") == 1
@@ -157,9 +157,9 @@ def test_each_problem_is_printed_only_once(ansible: Ansible, tmp_path: Path, way
         topology = {**_topology(nodes[:2], "app@127.0.0.99"), "policy": NO_PRUNES}
         file = _inventory(tmp_path, {"chat": topology})
         run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
-    for fact in ("chat: no answer from app@127.0.0.99: ", f"chat: refused to prune {nodes[2].name}: prune_off: "):
+    for fact in ("app@127.0.0.99 is unreachable: ", f"chat: refused to prune {nodes[2].name}: prune_off: "):
         assert run.output.count(fact) == 1, run.output
-    assert run.output.count("Connection refused (a member also failed to connect)") == 1
+    assert run.output.count("(a member also failed to connect)") == 1
     assert "[WARNING]" not in run.output
 
 
@@ -168,7 +168,7 @@ def test_warnings_of_a_module_called_from_a_hook_are_shown(ansible: Ansible, tmp
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes, "app@127.0.0.99"), "on_verdict": "hook.yml"}})
         run = ansible.playbook(CONVERGE, "-i", file).ok()
-    assert "[WARNING]: topology 'chat': app@127.0.0.99 did not respond" in run.text
+    assert "[WARNING]: topology 'chat': app@127.0.0.99 is unreachable" in run.text
 
 
 def test_check_shows_problem_nodes_and_refused_prunes_when_display_ok_hosts_is_off(

@@ -60,9 +60,9 @@ def test_chat_gets_one_message_when_trouble_begins_and_one_when_it_ends(hooked):
         nodes[1].kill()
         nodes[2].eval("erlang:set_cookie(another)")
         assert run_after(0) == ""
-        down, cookie = f"chat: {nodes[1].name} is down since ", f"{nodes[2].name} could not be queried: cookie rejected"
+        down, cookie = f"chat: {nodes[1].name} is down since ", f"{nodes[2].name} has the wrong cookie"
         text = run_after(180)
-        assert re.fullmatch("chat: .*correct the cookie on the node.*", text)
+        assert re.fullmatch("chat: .*correct it on the node.*", text)
         assert (down in text, cookie in text, COOKIE in text) == (True, True, False)
 
         (hooked.home / "chat.nodes").unlink()

@@ -92,8 +92,8 @@ class Subject:
         *others, last = self.nodes
         for address, code, text in (
             ("missing.invalid", "name_not_resolved", "hosts file"),
-            ("192.0.2.1", "no_route", "a route is missing"),
-            (loopback_addresses(1)[0], "port_closed", "Connection refused"),
+            ("192.0.2.1", "no_route", "192.0.2.1"),
+            (loopback_addresses(1)[0], "port_closed", "connection refused"),
         ):
             extra = {
                 **last,
@@ -101,16 +101,15 @@ class Subject:
             }
             self.expect(code, [extra["name"]], text, [*others, last, {**extra, "address": address}])
         with dropping([(CONTROLLER, last["address"])]):
-            text = "no reply: the host is down, or a firewall drops this port"
-            self.expect("connect_timeout", [last["name"]], text, timeout=SHORT)
+            self.expect("connect_timeout", [last["name"]], last["address"], timeout=SHORT)
 
     def check_tls_from_controller(self, other: CertificateAuthority) -> None:
         tls = self.config["tls"]
         for given, text in (
             (None, "et driver_config.tls"),
-            ({**tls, "ca_cert": None}, "set driver_config.tls.ca_cert"),
-            ({**tls, "client_cert": None}, "set driver_config.tls.client_cert"),
-            ({**tls, "client_cert": str(other.issue("controller"))}, "check driver_config.tls.client_cert"),
+            ({**tls, "ca_cert": None}, "Set driver_config.tls.ca_cert"),
+            ({**tls, "client_cert": None}, "et driver_config.tls.client_cert"),
+            ({**tls, "client_cert": str(other.issue("controller"))}, "Check driver_config.tls.client_cert"),
         ):
             self.expect("tls_failed", self.names, text, tls=given)
 
@@ -198,12 +197,12 @@ def test_erlang_systems(driver: str, authorities: Sequence[CertificateAuthority]
 
         pairs = both_ways(first.address, [second.address])
         faults: Sequence[tuple[Callable[[], AbstractContextManager[None]], str, str]] = (
-            (lambda: wrong_hosts(nodes, False), "name_not_resolved", "the host name host2.test does not resolve"),
-            (lambda: dropping(pairs, verdict=RESET), "port_closed", f"connection refused at port {first.port}"),
-            (lambda: dropping(pairs, verdict="reject with icmp host-unreachable"), "no_route", "no route at port"),
-            (lambda: wrong_hosts(nodes, True), "wrong_identity", "leads it to the node"),
-            (lambda: own_cookie(first, second), "login_failed", f"{first.name} has another cookie for {second.name}"),
-            (lambda: dropping(pairs), "connect_timeout", f"no reply at port {first.port}"),
+            (lambda: wrong_hosts(nodes, False), "name_not_resolved", "cannot resolve"),
+            (lambda: dropping(pairs, verdict=RESET), "port_closed", f"port {first.port}"),
+            (lambda: dropping(pairs, verdict="reject with icmp host-unreachable"), "no_route", f"port {first.port}"),
+            (lambda: wrong_hosts(nodes, True), "wrong_identity", "another node"),
+            (lambda: own_cookie(first, second), "login_failed", f"{first.name} for {second.name}"),
+            (lambda: dropping(pairs), "connect_timeout", f"port {first.port}"),
         )
         for fault, code, text in faults:
             with fault():
@@ -237,7 +236,7 @@ def test_erlang_with_long_and_short_names(monkeypatch: pytest.MonkeyPatch) -> No
     with start_nodes("erlang", 2, start) as nodes:
         for node in nodes:
             set_hosts(node, {one.address: [one] for one in nodes})
-        text = "short is a short name): long and short node names are mixed: all nodes need -name with a full domain"
+        text = "-name with a full domain"
         subject = erlang_subject("erlang", nodes)
         subject.expect_between("wrong_identity", nodes[0].name, nodes[1].name, text, changes=True)
 
@@ -251,7 +250,7 @@ def test_erlang_node_that_is_set_up_for_one_machine() -> None:
 
     with epmd(other) as epmd_port, start_nodes("erlang", 1, start) as (node,):
         subject = Subject("erlang", [{"name": "app@web.test", "address": other}], cookie=COOKIE, epmd_port=epmd_port)
-        subject.expect("port_closed", subject.names, "listens on another address")
+        subject.expect("port_closed", subject.names, "inet_dist_use_interface")
         port = int(node.eval('element(2, erl_epmd:port_please("app", {127,0,0,1}))'))
         fixed = {"port": port, "epmd_port": None}
         assert "epmd" not in subject.run(**fixed)["findings"][0]["message"]

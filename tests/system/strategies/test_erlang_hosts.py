@@ -126,7 +126,7 @@ def test_unresponsive_hosts_are_queried_concurrently(tmp_path: Path) -> None:
         with within(2, work=4):
             found = read(write(tmp_path, *addresses), epmd_port=port, timeout=2)
     assert (found.status, found.nodes, len(found.reasons)) == (FAILED, (), 50)
-    assert found.reasons[0].startswith(f"host {addresses[0]}: epmd on {addresses[0]}:{port} accepted the connection")
+    assert found.reasons[0].startswith(f"host {addresses[0]}: epmd at {addresses[0]}:{port}")
 
 
 @pytest.mark.long
@@ -164,7 +164,7 @@ def test_mesh_follows_the_hosts_file_and_an_unreachable_host_causes_no_prune(tmp
         write(tmp_path, *addresses[:2], "10.64.255.1")  # the router, which has no epmd
         result = net.converge([], **source)
         assert (result["status"], result["pruned"], result["changed"]) == (PARTIAL, [], False), result
-        assert result["reasons"] == ["host 10.64.255.1: cannot connect to epmd on 10.64.255.1:4369: Connection refused"]
+        assert result["reasons"] == ["host 10.64.255.1: connection refused at 10.64.255.1:4369 (epmd)"]
         assert lost_links(nodes) == {}
 
         (tmp_path / NAME).write_text(f"'{addresses[0]}'.\n'{addresses[1]}'")  # being written

@@ -16,7 +16,6 @@ from ..._io.threads import to_thread
 from ..._kubernetes.pods import Pod, find_pod_by_ip, is_pod_name, pod_hints_from_node_name
 from ..._kubernetes.port_forward import CREDENTIALS_TIMED_OUT, REFUSED, ApiServer, PortForward, require_websockets
 from ..._model.errors import DiscoveryError, OptionError, PortForwardError, UnreachableError
-from ..._model.findings import Code
 from ..._model.nodes import Node
 from ..._model.options import Source
 from .node_transports import Transport
@@ -45,11 +44,8 @@ class PortForwardTransport(Transport):
     ) -> NodeConnection:
         deadline = asyncio.get_running_loop().time() + timeout
         opened: list[PortForward] = []
-        try:
-            server = await self._api_server(deadline)
-            pod = await self._pod_of_node(node, server, deadline)
-        except PortForwardError as error:
-            raise error.naming(node.name) from None
+        server = await self._api_server(deadline)
+        pod = await self._pod_of_node(node, server, deadline)
 
         async def open_forwarded_socket(_address: Address, port: int, address_deadline: float) -> socket.socket:
             forward = await self._open_port_forward(server, pod, port, address_deadline)
@@ -60,10 +56,10 @@ class PortForwardTransport(Transport):
         try:
             connect_options = {"dial": open_forwarded_socket, "timeout": remaining, **options}
             return await NodeConnection.open(node.name, _LOCALHOST, cookie=cookie, port=port, **connect_options)
-        except PortForwardError as error:
-            raise error.naming(node.name) from None
+        except PortForwardError:
+            raise
         except UnreachableError as error:
-            raise _add_port_forward_error(error, node.name, pod, opened, port is None) from None
+            raise _add_port_forward_error(error, pod, opened, port is None) from None
 
     def clear_cache(self) -> None:
         # Authenticate again: tokens are short-lived, especially those from credential plugins.
@@ -151,16 +147,15 @@ def _format_namespaces(namespaces: list[str]) -> str:
 
 
 def _add_port_forward_error(
-    error: UnreachableError, name: str, pod: Pod, forwards: list[PortForward], has_epmd: bool
+    error: UnreachableError, pod: Pod, forwards: list[PortForward], has_epmd: bool
 ) -> UnreachableError:
     """Extend a connection error with the error that Kubernetes reported for the port-forward, if any."""
     problem = next((forward.problem for forward in forwards if forward.problem), None)
     if not problem:
-        evidence = f"{' '.join(error.finding.evidence) or name} (port-forward to {pod})"
-        error.finding = replace(error.finding, evidence=(evidence,))
+        evidence = tuple(f"{one} of {pod}" for one in error.finding.evidence)
+        error.finding = replace(error.finding, evidence=evidence)
         return error
-    where = f"{_LOCALHOST}:{forwards[-1].port} of {pod}"
-    code = Code.PORT_CLOSED if problem == REFUSED else Code.PORT_FORWARD_FAILED
-    if has_epmd and len(forwards) == 1:
-        return EpmdUnreachable(evidence=f"cannot connect to epmd for {name} on {where}: {problem}", code=code)
-    return NodeUnreachable(evidence=f"{name} ({where}) did not accept the connection: {problem}", code=code)
+    is_epmd = has_epmd and len(forwards) == 1
+    template = "stages.port_closed" if problem == REFUSED else "erlang.forward_failed"
+    where, kind = f"{_LOCALHOST}:{forwards[-1].port} of {pod}", EpmdUnreachable if is_epmd else NodeUnreachable
+    return kind.at(where, template, error=problem, service="epmd" if is_epmd else "")

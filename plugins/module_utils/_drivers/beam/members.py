@@ -156,7 +156,7 @@ class BeamMembers:
         """
         connection = self._connections.get(name)
         if not connection:
-            raise ConnectionLost(evidence=f"the driver has no connection to {name}")
+            raise ConnectionLost.at(name, "erlang.not_connected")
         (answer,) = await connection.call_all([call], self.timeout + extra)
         if isinstance(answer, BadRpc):
             raise answer

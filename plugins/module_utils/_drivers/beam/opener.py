@@ -1,12 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Opens connections to Erlang nodes, and defines the advice to show for each connection step that can fail."""
+"""Opens connections to Erlang nodes, and chooses the advice for a connection that fails."""
 
 import asyncio
 import contextlib
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Any
 
@@ -25,7 +24,7 @@ from ..._erldist.errors import (
 )
 from ..._io.secrets import may_be_altered_by_yaml, secret_variants
 from ..._model.errors import PortForwardError, UnreachableError
-from ..._model.findings import Code
+from ..._model.findings import Code, Fact
 from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..base import ConnectionPhase
@@ -35,31 +34,9 @@ from .node_transports import Transport
 from .options import PORT_FORWARD
 lazy from .forwarded_transport import PortForwardTransport  # most runs need no Kubernetes client
 
-_QUOTE_COOKIE_HINT = (
-    "the node rejected driver_config.cookie, which looks like a number or a boolean: quote it, since "
-    "YAML can change such a value, for example by dropping zeros"
-)
 _LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
-_RENAME_LOCAL_NODE = (
-    "Other machines cannot reach a node with that name. Restart it with the listed name (-name or -sname, "
-    "RELEASE_NODE, RABBITMQ_NODENAME). RabbitMQ and Mnesia do not find their data under a new node name, so export "
-    "any data first"
-)
-_REGISTERED_BUT_CLOSED = (
-    "epmd lists the node, so it runs but listens on another address, or a firewall rejects the port"
-)
 _UNREGISTERS_WITHIN = 0.2
 """Seconds after which epmd has dropped a node that has exited."""
-_CHECK_LISTENER = (
-    "check the node's inet_dist_use_interface and the firewall. For an IPv6 address, start the node with "
-    "-proto_dist inet6_tcp (RabbitMQ: in RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS and RABBITMQ_CTL_ERL_ARGS)"
-)
-_SHARED_SOURCE = "If it is another application, add its basename to driver_config.other_applications"
-_CHECK_NODE = "check that the node is running"
-_RENAME_ODD_NODE = (
-    "If it is the right node, restart it with the listed name (RELEASE_NODE or -name). Export any Mnesia or RabbitMQ "
-    "data first"
-)
 _NETWORK_GUIDE = "erlang.rst#what-has-to-be-reachable"
 _FORWARD_PHASE = ConnectionPhase(
     PortForwardError.phase,
@@ -91,6 +68,7 @@ class ConnectionOpener:
     def __init__(self, topology: Topology) -> None:
         self._config = topology.driver_config
         self._source = topology.source
+        self._is_mesh = topology.driver == "erlang"
         self._cookies = secret_variants(load_cookie(self._config))
         self._tls = load_tls(self._config)
         self.uses_tls = self._tls is not None
@@ -117,9 +95,9 @@ class ConnectionOpener:
                 return await self._open_with_cookie(cookie, node, calls)
         try:
             return await self._open_with_cookie(last, node, calls)
-        except CookieRejected:
+        except CookieRejected as error:
             if self._config["cookie"] and may_be_altered_by_yaml(last):
-                raise CookieRejected(_QUOTE_COOKIE_HINT) from None
+                error.explain("erlang.unquoted_cookie")
             raise
 
     async def _open_with_cookie(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
@@ -131,10 +109,9 @@ class ConnectionOpener:
         try:
             return await self._open_at_port(self._config["port"] or node.known_port, cookie, node, calls)
         except EpmdUnreachable as no_epmd:
-            if no_epmd.is_down and not no_epmd.finding.remedy:
-                remedy = f"{_CHECK_NODE}, and that driver_config.epmd_port is right"
-                no_epmd.finding = replace(no_epmd.finding, remedy=remedy)
-                no_epmd.remedy_on_node = _CHECK_NODE
+            if no_epmd.is_down:
+                no_epmd.explain("erlang.epmd_closed")
+                no_epmd.facts_if_odd = frozendict(is_odd=True)
             # After a timeout of epmd, a second attempt would cost a second timeout.
             if not node.port or not no_epmd.is_down:
                 raise
@@ -161,14 +138,10 @@ class ConnectionOpener:
                 timeout=self._config["timeout"],
             )
         except (WrongNode, NotRegistered) as error:
-            # Only the listed nodes have an address.
-            if node.address and (remedy := self._advise_on_name(node, error)):
-                error.finding = replace(error.finding, remedy=remedy)
-            if isinstance(error, NotRegistered) and node.address:
-                self._suggest_basename(node, error)
-            has_other_name = error.answers_as or (isinstance(error, NotRegistered) and error.finding.cause)
-            if has_other_name and node.address and self._source.config.get("node_basename"):
-                error.remedy_on_node = _RENAME_ODD_NODE
+            if isinstance(error, NotRegistered):
+                self._explain_missing_node(node, error)
+            elif node.address:  # only the listed nodes have an address
+                self._explain_other_name(node, error)
             if "other_applications" in self._config:
                 self._check_for_other_application(node, error)
             raise
@@ -177,19 +150,35 @@ class ConnectionOpener:
                 raise
             # Without a given port, epmd has just reported this one.
             if is_repeated:
-                error.finding = replace(error.finding, cause=_REGISTERED_BUT_CLOSED, remedy=_CHECK_LISTENER)
+                error.explain("erlang.port_closed_but_running")
                 error.is_down = False
                 raise
         await asyncio.sleep(_UNREGISTERS_WITHIN)
         return await self._open_at_port(port, cookie, node, calls, is_repeated=True)
 
-    def _suggest_basename(self, node: Node, error: NotRegistered) -> None:
+    def _explain_missing_node(self, node: Node, error: NotRegistered) -> None:
         """Name the node that runs in place of a listed one, if the host has only one and its name is not configured."""
         patterns, listed = self._config.get("other_applications") or (), node.name.partition("@")[0]
         found = [one for one in error.registered if not any(fnmatchcase(one, pattern) for pattern in patterns)]
-        if len(found) == 1 and (advice := self._source.advise_on_name(node, found[0] + node.name.removeprefix(listed))):
-            cause = f"the node there is called {found[0]}@…, not {listed}@…"
-            error.finding = replace(error.finding, cause=cause, remedy=f"If it is the right node, {advice}")
+        is_single = node.address and len(found) == 1
+        if is_single and (naming := self._source.advise_on_name(node, found[0] + node.name.removeprefix(listed))):
+            self._advise_on_name(error, "erlang.other_basename", found=found[0], listed=listed, naming=naming)
+        else:
+            may_be_misnamed = bool(node.address and error.registered and self._source.config.get("node_basename"))
+            error.finding = error.finding.with_facts(is_mesh=self._is_mesh, may_be_misnamed=may_be_misnamed)
+
+    def _explain_other_name(self, node: Node, error: WrongNode) -> None:
+        real_name, listed_hosts = str(error.answers_as), {node.address, node.name.partition("@")[2]}
+        if real_name.partition("@")[2] in _LOCAL_HOSTS and listed_hosts.isdisjoint(_LOCAL_HOSTS):
+            error.explain("erlang.local_name")
+        elif (naming := self._source.advise_on_name(node, real_name)) or self._source.config.get("node_basename"):
+            self._advise_on_name(error, "erlang.misnamed", naming=naming)
+
+    def _advise_on_name(self, error: UnreachableError, template: str, **facts: Fact) -> None:
+        """Advise a change to the source's naming options, unless they work for other nodes."""
+        error.explain(template, **facts)
+        if self._source.config.get("node_basename"):
+            error.facts_if_odd = frozendict(naming="")
 
     def _check_for_other_application(self, node: Node, error: UnreachableError) -> None:
         """Mark the error if another application runs at the node's address, or else name the option that says so."""
@@ -201,22 +190,7 @@ class ConnectionOpener:
         has_basename = any(source.config.get("node_basename") for source in self._source.parts)
         if node.address and has_basename and not error.has_other_application:
             # If no node has the listed basename, the option would only hide that the basename is wrong.
-            remedy = error.remedy_on_node or error.finding.remedy
-            error.remedy_on_node = ". ".join(filter(None, (remedy, _SHARED_SOURCE)))
-
-    def _advise_on_name(self, node: Node, error: UnreachableError) -> str:
-        """Return the remedy for a listed node that may have another name, or an empty string."""
-        if error.answers_as:
-            listed_hosts = {node.address, node.name.partition("@")[2]}
-            if error.answers_as.partition("@")[2] in _LOCAL_HOSTS and listed_hosts.isdisjoint(_LOCAL_HOSTS):
-                return _RENAME_LOCAL_NODE
-            advice = self._source.advise_on_name(node, error.answers_as)
-            return advice and f"If it is the right node, {advice}"
-        has_basename = self._source.config.get("node_basename")
-        may_be_misnamed = has_basename and isinstance(error, NotRegistered) and error.registered
-        return (
-            f"{error.finding.remedy}, and that epmd lists the name in config.node_basename" if may_be_misnamed else ""
-        )
+            error.facts_if_odd = frozendict(error.facts_if_odd, may_be_shared=True)
 
 
 def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:

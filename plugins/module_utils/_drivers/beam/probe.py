@@ -19,7 +19,7 @@ from ..._erldist.handshake import build_anonymous_greeting, build_named_greeting
 from ..._erldist.terms import Atom
 from ..._io.text import make_printable
 from ..._model.errors import UnreachableError
-from ..._model.findings import Code
+from ..._model.findings import Code, Fact, Finding
 from .forms import eval_script_call
 from .members import BeamMembers
 
@@ -41,6 +41,11 @@ _SET_UP = """
 end,
 Epmd = net_kernel:epmd_module(),
 Resolver = case erlang:function_exported(Epmd, address_please, 3) of true -> Epmd; false -> erl_epmd end,
+EpmdPort = case init:get_argument(epmd_port) of
+    _ when Epmd =/= erl_epmd -> unknown;
+    {ok, [[Digits | _] | _]} -> list_to_integer(Digits);
+    _ -> 4369
+end,
 Options = [Family, {active, false} | application:get_env(kernel, inet_dist_connect_options, [])],
 """
 # A cookie that is set for the target alone is not tried, because the target would not accept it from another name.
@@ -115,10 +120,10 @@ Probe = fun(Target) when Family =/= unknown ->
         false -> {longnames, net_kernel:longnames()};
         {ok, Address, Port, _} -> Open(Target, Host, Address, Port);
         {ok, Address} ->
-            put(stage, epmd),
+            put(stage, {epmd, EpmdPort}),
             case Epmd:port_please(Name, Address) of
                 {port, Port, _} -> Open(Target, Host, Address, Port);
-                _ -> {epmd, noport}
+                _ -> {{epmd, EpmdPort}, noport}
             end;
         {error, Error} -> {name, Error}
     end
@@ -134,42 +139,27 @@ Probes = [spawn_monitor(fun() -> exit({result, try Probe(T) catch _:_ -> unknown
  end || {Pid, Monitor} <- Probes]
 """
 _CONNECT_ERRORS = {
-    "timeout": (Code.CONNECT_TIMEOUT, "no reply"),
-    "etimedout": (Code.CONNECT_TIMEOUT, "no reply"),
-    "econnrefused": (Code.PORT_CLOSED, "connection refused"),
-    "ehostunreach": (Code.NO_ROUTE, "no route"),
-    "enetunreach": (Code.NO_ROUTE, "no route"),
-    "eacces": (Code.NO_ROUTE, "blocked"),
-    "eperm": (Code.NO_ROUTE, "blocked"),
+    **dict.fromkeys(("timeout", "etimedout"), Code.CONNECT_TIMEOUT),
+    **dict.fromkeys(("ehostunreach", "enetunreach", "eacces", "eperm"), Code.NO_ROUTE),
+    "econnrefused": Code.PORT_CLOSED,
 }
 """The errors that come from the network. Others, such as a lack of file descriptors, prove nothing about it."""
 _MAX_NAME = 255
-_MIXED_NAMES = "long and short node names are mixed"
-_SAME_KIND = (
-    "all nodes need -name with a full domain name or an IP address, or all need -sname with a host that has no dot. "
-    "Change the node that has no data, because RabbitMQ and Mnesia do not find their data under a new node name"
-)
-_NAME_THE_HOST = (
-    "give each node a certificate with the host of its node name as a subject alternative name (an IP address as both "
-    "DNS and IP), and restart the nodes"
-)
-_IGNORED_OPTION = ". This OTP release checks the host despite {server_name_indication, disable}"
 
 
 class Attempt(NamedTuple):
     """One node's test of another.
 
-    ``code``, ``failure``: the stage that failed and what the node observed, if a stage failed.
+    ``code``, ``failure``: the stage that failed and the key of its message, if a stage failed.
     ``has_own_cookie``: whether the node has a cookie for the other node besides its usual one.
-    ``cause``, ``remedy``: set if the code alone does not determine them.
+    ``facts``: what the node observed.
     """
 
     code: Code | None = None
     failure: str = ""
     is_timeout: bool = False
     has_own_cookie: bool = False
-    cause: str = ""
-    remedy: str = ""
+    facts: Mapping[str, Fact] = frozendict()
 
 
 async def probe_directions(
@@ -190,7 +180,7 @@ async def _probe(
 ) -> Mapping[Pair, Attempt]:
     script = _SET_UP + (_HANDSHAKE if hello else _NO_HANDSHAKE) + _PROBE
     answers = await evaluate_for_pairs(members, script, {"Hello": hello, "WithLogin": with_login}, timeout, pairs)
-    return {pair: attempt for pair, answer in answers.items() if (attempt := _parse_attempt(answer, pair[1]))}
+    return {pair: attempt for pair, answer in answers.items() if (attempt := _parse_attempt(answer))}
 
 
 async def evaluate_for_pairs(
@@ -229,44 +219,46 @@ async def evaluate_for_pairs(
     }
 
 
-def _parse_attempt(answer: Any, target: str) -> Attempt | None:
+def _parse_attempt(answer: Any) -> Attempt | None:
     stage, result = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
-    is_timeout, host = result in ("timeout", "etimedout"), target.partition("@")[2]
+    is_timeout = result in ("timeout", "etimedout")
+
+    def failed(code: Code, template: str, **facts: Fact) -> Attempt:
+        return Attempt(code, template, is_timeout, facts=frozendict(facts))
+
     match stage, result:
         case "ok", _:
             return Attempt(has_own_cookie=result == "true")
-        case "name", _ if is_timeout:
-            return Attempt(Code.NAME_NOT_RESOLVED, f"no reply from the name server for {host}", is_timeout)
         case "name", _:
-            return Attempt(Code.NAME_NOT_RESOLVED, f"the host name {host} does not resolve")
-        case "epmd", _ if is_timeout:
-            return Attempt(Code.CONNECT_TIMEOUT, "no reply from epmd", is_timeout)
-        case "epmd", _:
-            return Attempt(Code.PORT_CLOSED, "epmd cannot be reached or does not know the node")
+            return failed(Code.NAME_NOT_RESOLVED, "links.name_not_resolved", is_timeout=is_timeout)
+        case ("epmd", port), _:
+            ports = (str(port),) if isinstance(port, int) else ()
+            if is_timeout:
+                return failed(Code.CONNECT_TIMEOUT, "links.blocked", ports=ports)
+            return failed(Code.PORT_CLOSED, "links.not_in_epmd", ports=ports)
         case int() as port, str() as error if error in _CONNECT_ERRORS:
-            code, fact = _CONNECT_ERRORS[error]
-            return Attempt(code, f"{fact} at port {port}", is_timeout)
-    return _parse_handshake_failure(stage, result, host)
-
-
-def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Attempt | None:
-    match stage, result:
+            template = "links.port_closed" if error == "econnrefused" else "links.blocked"
+            return failed(_CONNECT_ERRORS[error], template, ports=(str(port),))
         case "longnames", _:
             own, other = ("long", "short") if result == "true" else ("short", "long")
-            fact = f"it uses {own} names, and {host} is a {other} name"
-            return Attempt(Code.WRONG_IDENTITY, fact, cause=_MIXED_NAMES, remedy=_SAME_KIND)
+            return failed(Code.WRONG_IDENTITY, "links.mixed_names", own=own, other=other)
         case "handshake", _:
-            return Attempt(Code.UNRESPONSIVE, "the port is open, and the handshake gets no reply", is_timeout=True)
-        case "login", "rejected":
-            return Attempt(Code.LOGIN_FAILED, "the cookie is rejected")
+            return failed(Code.UNRESPONSIVE, "links.no_handshake", is_timeout=True)
         case "login", _:
-            return Attempt(Code.CONNECTION_LOST, "the connection is closed during the handshake")
+            is_rejected = result == "rejected"
+            code = Code.LOGIN_FAILED if is_rejected else Code.CONNECTION_LOST
+            return failed(code, "links.no_login", is_rejected=is_rejected)
         case "tls", str() as alert:
-            return Attempt(Code.TLS_FAILED, f"TLS failed: {make_printable(alert).replace('_', ' ')}")
+            return failed(Code.TLS_FAILED, "links.tls_failed", alert=make_printable(alert).replace("_", " "))
         case "certificate", _:
-            remedy = _NAME_THE_HOST + (_IGNORED_OPTION if result == "true" else "")
-            return Attempt(Code.TLS_FAILED, f"the certificate does not name the host {host}", remedy=remedy)
+            return failed(Code.TLS_FAILED, "links.certificate_for_other_host", ignores_option=result == "true")
         case "identity", bytes() as raw_name:
-            name = make_printable(raw_name[:_MAX_NAME].decode(errors="replace"))
-            return Attempt(Code.WRONG_IDENTITY, f"{host} leads it to the node {name}")
+            found = make_printable(raw_name[:_MAX_NAME].decode(errors="replace"))
+            return failed(Code.WRONG_IDENTITY, "links.other_node", found=found)
     return None
+
+
+def describe_attempt(source: str, target: str, attempt: Attempt, **facts: Fact) -> Finding:
+    """Return the finding for an attempt that failed."""
+    ends = {"observer": source, "sources": (source,), "nodes": (target,)}
+    return Finding.from_template(attempt.failure, code=attempt.code, **ends, **attempt.facts, **facts)

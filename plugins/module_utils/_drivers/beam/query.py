@@ -10,7 +10,6 @@ from ..._erldist.calls import CallResult, RemoteCall
 from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc
 from ..._model.errors import UnreachableError
-from ..._model.findings import Code
 from ..._model.observation import View
 
 
@@ -39,5 +38,5 @@ def result_or_raise(answer: CallResult) -> Any:
     :raises UnreachableError: the call failed on the member.
     """
     if isinstance(answer, BadRpc):
-        raise UnreachableError(evidence=answer.reason, code=Code.REQUEST_REFUSED)
+        raise UnreachableError.at(answer.reason, "erlang.call_failed")
     return answer

@@ -198,7 +198,7 @@ class BootingNode:
                 self.own_name, self.creation = self._direct.own_name, self._direct.creation
             if self.closed:
                 self._direct.close()
-                raise ConnectionLost(evidence=f"the driver has no connection to {self.name}")
+                raise ConnectionLost.at(self.name, "erlang.not_connected")
             return self._direct
 
     def _close_if_idle(self) -> None:

@@ -157,8 +157,8 @@ class ErlangConnector:
         late = {action.node for action, problem in problems.items() if problem is _HAS_COME_UP}
         return {action: _HAS_COME_UP if one and action.node in late else one for action, one in problems.items()}
 
-    async def _unfence_nodes(self, names: Collection[str]) -> Mapping[str, str | None]:
-        """Restore the original cookie on fenced (locked-out) nodes. Return each node's error message, or None."""
+    async def _unfence_nodes(self, names: Collection[str]) -> Mapping[str, FailureCause]:
+        """Restore the original cookie on fenced (locked-out) nodes. Return why that failed for each, or None."""
         fencing = self._members.fencing
         if not fencing:
             return {}
@@ -167,20 +167,17 @@ class ErlangConnector:
             zip(fenced, await asyncio.gather(*(self._unfence_node(fencing, name) for name in fenced)), strict=True)
         )
 
-    async def _unfence_node(self, fencing: FencedNodeOpener, name: str) -> str | None:
+    async def _unfence_node(self, fencing: FencedNodeOpener, name: str) -> FailureCause:
         try:
             answer = await self._members.call_member(name, fencing.fence.build_unfence_call(name))
         except (UnreachableError, BadRpc) as error:
             return error.reason
         if answer != "true":
-            return (
-                "the node was fenced (locked out with a changed cookie), and its original cookie is lost: restart "
-                "the node"
-            )
+            return Failed.from_template("links.cookie_lost", member=name)
         fencing.fenced.discard(name)
         return None
 
-    async def _disconnect_before_rejoin(self, name: str, desired: Sequence[Node]) -> str | None:
+    async def _disconnect_before_rejoin(self, name: str, desired: Sequence[Node]) -> FailureCause:
         """Disconnect a node so that it can rejoin. Do nothing if its missing connections have since been restored."""
         names = frozenset(node.name for node in desired)
         views = await self._members.read_views(desired, names)
@@ -232,11 +229,7 @@ class ErlangConnector:
         except (UnreachableError, BadRpc) as error:
             return dict.fromkeys(actions, error.reason)
         if not isinstance(answers, list) or len(answers) != len(actions):
-            return dict.fromkeys(
-                actions,
-                f"{observer} returned an unexpected reply to {call.text}: expected a list with one result for each "
-                "node",
-            )
+            return dict.fromkeys(actions, Failed.from_template("links.invalid_results", member=observer))
         problems = (
             self._why_connect_failed(answer, observer, action.node)
             for action, answer in zip(actions, answers, strict=False)
@@ -279,9 +272,9 @@ class ErlangConnector:
         if answer in ("true", "ok") or (isinstance(answer, tuple) and answer[:1] == ("ok",)):
             return None
         if answer == "ignored":
-            return f"{observer} cannot connect to other nodes, because Erlang distribution is not running on it"
+            return Failed.from_template("links.not_distributed", member=observer)
         if answer != "false":
-            return "the connect function returned neither true nor ok"
+            return Failed.from_template("links.connect_invalid")
         # connect_node returns only false, so the member tests how far a connection gets.
         return self._blame_node_or_path(await explain_failed_link(self._members, observer, name), observer, name)
 
@@ -292,15 +285,7 @@ class ErlangConnector:
         if failure and not (own_error and own_error.code in (failure.code, Code.CONNECTION_LOST, Code.NOT_RUNNING)):
             return failure
         if own_error:
-            evidence = f"{observer} could not reach the node, and the driver could not connect to the node either"
-            seen = ": ".join((evidence, *own_error.evidence))
-            return Failed(own_error.cause, Code.PEER_UNREACHABLE, own_error.remedy, (seen,))
+            return Failed.from_template("links.unreachable_from_both", member=observer, summary=own_error.code.summary)
         if observer_error := self._members.why_unreachable(observer):
-            return Failed(f"{observer} has stopped responding: {observer_error.reason}")
-        if self._connect:
-            return Failed("the connect function returned false, and a test between the nodes found no cause")
-        return Failed(
-            f"{observer} could not reach the node, and a test between the two found no cause",
-            Code.PEER_UNREACHABLE,
-            "Read the logs of both nodes. One may restrict its peers with net_kernel:allow/1",
-        )
+            return Failed.from_template("links.member_stopped", member=observer, error=observer_error.cause_or_summary)
+        return Failed.from_template("links.connect_false" if self._connect else "links.no_cause_found", member=observer)

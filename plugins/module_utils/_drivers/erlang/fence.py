@@ -23,6 +23,7 @@ from ..._erldist.errors import CookieRejected
 from ..._erldist.terms import Atom
 from ..._model.nodes import Node
 from ..._model.options import Topology
+from ..._model.outcomes import Failed
 from ..beam.forms import (
     EMPTY,
     erlang_atom,
@@ -121,13 +122,8 @@ class Fence:
         return eval_call(_FENCE, {"Members": names, "New": Atom(self.derive_fenced_cookie(name))})
 
     @staticmethod
-    def describe_leave_failure(answer: Any) -> str | None:
-        return (
-            "the node was neither fenced nor disconnected: its cookies (one for each peer) could not all be "
-            "changed, and changing only some of them would split the cluster"
-            if answer == _NOT_FENCED
-            else None
-        )
+    def describe_leave_failure(answer: Any) -> Failed | None:
+        return Failed.from_template("links.not_fenced") if answer == _NOT_FENCED else None
 
     def build_unfence_call(self, name: str) -> RemoteCall:
         """Build the remote call that makes a fenced node restore its original cookies.

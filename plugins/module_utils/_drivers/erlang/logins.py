@@ -11,17 +11,12 @@ firewall. Nor does the driver's open connection rule it out. So a node makes the
 from collections.abc import Collection, Mapping, Sequence
 from itertools import filterfalse
 
-from ..._model.findings import Code, Finding
+from ..._model.findings import Code
 from ..._model.harm import BrokenPath
-from ..beam.probe import QUICK_TIMEOUT, Pair, probe_logins
+from ..beam.probe import QUICK_TIMEOUT, Pair, describe_attempt, probe_logins
 from .members import ErlangMembers
 
 _HANDSHAKE_FAILURES = (Code.UNRESPONSIVE, Code.LOGIN_FAILED, Code.CONNECTION_LOST)
-_CAUSE = "the member keeps its links, but completes no new connection"
-_ALTERNATIVES = {
-    Code.LOGIN_FAILED: ", or give it the cluster's cookie again",
-    Code.TLS_FAILED: " with a valid certificate, unless the certificate of the other node is at fault",
-}
 
 
 async def find_members_that_reject_logins(members: ErlangMembers, pairs: Collection[Pair]) -> list[BrokenPath]:
@@ -33,7 +28,7 @@ async def find_members_that_reject_logins(members: ErlangMembers, pairs: Collect
     second = await probe_logins(members, again, members.timeout)
     passing = {tester for (tester, _name), attempt in {**first, **second}.items() if not attempt.failure}
     findings = {
-        name: _describe_failure(tester, name, attempt.code, attempt.failure)
+        name: describe_attempt(tester, name, attempt._replace(failure="links.no_login"))
         for (tester, name), attempt in second.items()
         if attempt.code in _HANDSHAKE_FAILURES
         # The test may be wrong about a node's TLS options, so it needs the driver's failure or a counterexample.
@@ -41,12 +36,7 @@ async def find_members_that_reject_logins(members: ErlangMembers, pairs: Collect
     }
     # A member that has just stopped or frozen holds up no join.
     running = await members.find_answering_peers(findings)
-    return [
-        BrokenPath(*pair, findings[name].evidence[0], (findings[name],))
-        for pair in pairs
-        for name in pair
-        if name in running
-    ]
+    return [BrokenPath(*pair, (findings[name],)) for pair in pairs for name in pair if name in running]
 
 
 async def _choose_testers(members: ErlangMembers, pairs: Collection[Pair]) -> Mapping[str, Sequence[str]]:
@@ -70,8 +60,3 @@ async def _choose_testers(members: ErlangMembers, pairs: Collection[Pair]) -> Ma
         if name not in silent
     }
     return {name: nodes for name, nodes in chosen.items() if nodes}
-
-
-def _describe_failure(tester: str, name: str, code: Code, failure: str) -> Finding:
-    evidence = f"{name} completes no new connection from {tester} ({failure})"
-    return Finding(_CAUSE, code, f"Restart {name}{_ALTERNATIVES.get(code, '')}", (evidence,), (name,), tester)

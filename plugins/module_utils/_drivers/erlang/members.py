@@ -248,7 +248,7 @@ class ErlangMembers(BeamMembers):
         try:
             return await asyncio.wait_for(read, _RECONNECT_TIMEOUT)
         except TimeoutError:
-            self.mark_unreachable(node.name, ConnectionLost(evidence=f"{node.name} closed the connection"))
+            self.mark_unreachable(node.name, ConnectionLost.at(node.name, "erlang.closed"))
             return None
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:
@@ -289,7 +289,7 @@ class ErlangMembers(BeamMembers):
         try:
             return await asyncio.wait_for(opening, _REOPEN_TIMEOUT if self._retries else None)
         except TimeoutError:
-            raise ConnectionLost(evidence=f"{node.name} stopped responding while it was booting") from None
+            raise ConnectionLost.at(node.name, "erlang.stopped_in_boot") from None
 
     def _find_relays(self, booting: BootingNode) -> Sequence[NodeConnection]:
         """Return the members that are most likely to be linked to a booting node, and to stay so."""

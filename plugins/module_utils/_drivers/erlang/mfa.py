@@ -11,6 +11,7 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, TermError, charlist
 from ..._model.errors import OptionError
+from ..._model.outcomes import Failed
 
 
 @dataclass(frozen=True)
@@ -26,11 +27,11 @@ class CustomFunction:
         """Build the remote call, appending the node names as atoms to the configured arguments."""
         return RemoteCall(self.module, self.function, [*self.args, *(Atom(node) for node in nodes)])
 
-    def describe_failure(self, observer: str, call: RemoteCall, error: BadRpc) -> str:
-        """Return the error message for a failed call of this function."""
+    def describe_failure(self, observer: str, call: RemoteCall, error: BadRpc) -> Failed:
+        """Return the finding for a failed call of this function."""
         if error.missing == call.text:
-            return f"{observer} has no function {call.text} (topology option `{self.option}`)"
-        return error.reason
+            return Failed.from_template("links.no_function", member=observer, call=call.text, option=self.option)
+        return Failed(error.reason)
 
 
 def parse_mfa(option: str, value: Sequence[Any] | None) -> CustomFunction | None:

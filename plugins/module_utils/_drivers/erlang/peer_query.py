@@ -12,7 +12,6 @@ from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
-from ..._model.findings import Code
 from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..beam.query import PeerListQuery, result_or_raise
@@ -84,10 +83,8 @@ class PeersAndSettingsQuery(PeerListQuery):
     ) -> View:
         state = self._record_kernel_settings(answer)
         if isinstance(listing, BadRpc):
-            raise UnreachableError(
-                evidence=list_nodes.describe_failure(connection.name, list_nodes.build_remote_call(), listing),
-                code=Code.REQUEST_REFUSED,
-            )
+            failure = list_nodes.describe_failure(connection.name, list_nodes.build_remote_call(), listing)
+            raise UnreachableError.at(failure.cause, "erlang.call_failed")
         peers = parse_node_names(listing, "list_nodes") - {connection.own_name, connection.name}
         return View(
             connection.name,

@@ -20,8 +20,9 @@ from ..._erldist.terms import Atom, ExportFun
 from ..._model.errors import UnreachableError
 from ..._model.graph import missing_links_within_connected_groups
 from ..._model.nodes import Node
+from ..._model.outcomes import Failed
 from ..._model.plan import Action
-from ..base import RECONNECTED, FailureCauses, OutcomeCallback, report_action_outcomes
+from ..base import RECONNECTED, FailureCause, FailureCauses, OutcomeCallback, report_action_outcomes
 from ..beam.members import WATCH_SECONDS, watch_removal
 from ..common.atomic import run_uninterrupted
 from ..common.polling import poll_until
@@ -64,10 +65,7 @@ class ErlangPruner:
         if needs_sync and not await poll_until(
             partial(self._is_global_name_server_synchronised, all_nodes), _SYNC_TIMEOUT
         ):
-            not_synchronised = (
-                f"Erlang's `global` name server did not synchronise on all members within {_SYNC_TIMEOUT:g} s, so "
-                "nothing was disconnected"
-            )
+            not_synchronised = Failed.from_template("links.not_synchronised", seconds=_SYNC_TIMEOUT)
             report_action_outcomes(dict.fromkeys(actions, not_synchronised), report)
             return
         await run_uninterrupted(partial(self._disconnect_and_verify, actions, staying, leave, report))
@@ -89,7 +87,7 @@ class ErlangPruner:
         }
         report_action_outcomes(problems, report)
 
-    async def _make_nodes_leave(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, str | None]:
+    async def _make_nodes_leave(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, FailureCause]:
         members = [node.name for node in staying]
         if self._members.fencing:
             calls = [self._fence_and_disconnect_node(self._members.fencing, name, members) for name in names]
@@ -99,7 +97,7 @@ class ErlangPruner:
 
     async def _fence_and_disconnect_node(
         self, fencing: FencedNodeOpener, name: str, members: Sequence[str]
-    ) -> str | None:
+    ) -> FailureCause:
         fence = fencing.fence
         try:
             answer = await self._members.call_member(name, fence.build_leave_call(name, members))
@@ -110,8 +108,8 @@ class ErlangPruner:
             fencing.fenced.add(name)
         return await self.disconnect_from_all_peers(name) if is_global_disconnect_unsupported(answer) else problem
 
-    async def disconnect_from_all_peers(self, name: str) -> str | None:
-        """Make a node disconnect from all its peers at once. Return an error message, or None on success."""
+    async def disconnect_from_all_peers(self, name: str) -> FailureCause:
+        """Make a node disconnect from all its peers at once. Return why that failed, or None on success."""
         try:
             await self._members.call_member(name, _LEAVE)
         except UnreachableError as error:
@@ -122,7 +120,7 @@ class ErlangPruner:
             return await self._disconnect_on_older_otp(name)
         return None
 
-    async def _disconnect_on_older_otp(self, name: str) -> str | None:
+    async def _disconnect_on_older_otp(self, name: str) -> FailureCause:
         """Disconnect a node that lacks ``global:disconnect`` (before OTP 25.1), suspending ``global`` meanwhile."""
         try:
             try:
@@ -139,7 +137,7 @@ class ErlangPruner:
     async def _has_no_peers(self, name: str) -> bool:
         return not await self._members.call_member(name, _NODES)
 
-    async def _make_all_members_disconnect_nodes(self, actions: Sequence[Action]) -> Mapping[str, str | None]:
+    async def _make_all_members_disconnect_nodes(self, actions: Sequence[Action]) -> Mapping[str, FailureCause]:
         """Make the members disconnect the nodes, and return the errors by node.
 
         A call without an error does not prove success; the caller must check the members' peer lists.
@@ -152,7 +150,9 @@ class ErlangPruner:
         )
         return {name: reason for reasons in results for name, reason in reasons.items() if reason}
 
-    async def _make_member_disconnect_nodes(self, observer: str, actions: Sequence[Action]) -> Mapping[str, str | None]:
+    async def _make_member_disconnect_nodes(
+        self, observer: str, actions: Sequence[Action]
+    ) -> Mapping[str, FailureCause]:
         names = [action.node for action in actions]
         if self._disconnect:
             reasons = await asyncio.gather(
@@ -165,7 +165,7 @@ class ErlangPruner:
         call = RemoteCall("lists", "foreach", [_DISCONNECT_NODE, [Atom(name) for name in names]])
         return dict.fromkeys(names, await self._call_member_and_return_error(observer, call))
 
-    async def _call_member_and_return_error(self, observer: str, call: RemoteCall) -> str | None:
+    async def _call_member_and_return_error(self, observer: str, call: RemoteCall) -> FailureCause:
         try:
             await self._members.call_member(observer, call)
         except UnreachableError as error:

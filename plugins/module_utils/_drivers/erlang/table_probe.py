@@ -165,7 +165,7 @@ def parse_table_report(answer: Any) -> EmbeddedDatabaseReport | None:
 def _find_sole_copies(tables: Any, running: frozenset[str]) -> Iterator[tuple[str, str]]:
     """Yield ``(node, table)`` for each copy of a Mnesia table on a stopped node that no running node replaces."""
     if not isinstance(tables, list) or not all(isinstance(row, tuple) and len(row) == 7 for row in tables):
-        raise UnreachableError("the node's list of Mnesia tables is malformed")
+        raise UnreachableError.at("not a list of tables", "erlang.invalid_answer", query="the query of Mnesia")
     for table, copies, ram_copies, reads_from, is_local, *_others in tables:
         holders = parse_node_names(copies, "the nodes of a Mnesia table")
         on_disk = holders - parse_node_names(ram_copies, "the nodes of a Mnesia table")

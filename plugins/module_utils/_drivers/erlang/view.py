@@ -105,7 +105,7 @@ class ConnectionsAndSettingsQuery:
         :raises UnreachableError: the answer is malformed.
         """
         if not isinstance(answer, tuple) or len(answer) != len(_STATE) + 2:
-            raise UnreachableError("the member returned a malformed reply to the membership query")
+            raise UnreachableError.at("not the expected tuple", "erlang.invalid_answer", query="the membership query")
         missing, extra, hidden, status, hidden_flag, *kernel, rejoined_ago, has_table, unsynced = answer
         prevent_overlapping, connect_all, auto_connect = kernel
         peers = self.desired - parse_node_names(missing, "nodes(visible)")

@@ -139,7 +139,7 @@ async def transfer_leadership(members: EtcdMembers, step: MembershipChange, succ
 def classify_error(error: Exception) -> Failed | RetryableRefusal | Unknown:
     """Decide from an error whether a change has failed, can be retried, or has an unknown outcome."""
     if isinstance(error, (NotConnectedError, NoQuorumError)):
-        return Failed.from_finding(error.finding)
+        return Failed(error.reason, Code(error.finding.code))
     if not isinstance(error, EtcdRefusedError):
         return Unknown(str(error))
     if error.code not in _NOTHING_DONE_CODES and not any(text in str(error) for text in _NOTHING_DONE_TEXTS):
@@ -153,7 +153,7 @@ async def _read_status(gateway: Gateway, seconds: float) -> Status | Failed:
     try:
         return await gateway.read_status(seconds)
     except UnreachableError as error:
-        return Failed.from_finding(error.finding)
+        return Failed(error.reason, Code(error.finding.code))
     except EtcdRefusedError as refused:
         return Failed(f"{gateway} refused the status request: {refused}", Code.REQUEST_REFUSED)
     except ValueError, KeyError:

@@ -114,24 +114,22 @@ class NodeConnection:
         """
         self.close()
         deadline = asyncio.get_running_loop().time() + self._access.timeout
-        failure = NotConnectedError(
-            evidence=f"the host name of {self} does not resolve to an IP address", code=Code.NAME_NOT_RESOLVED
-        )
+        failures: list[NotConnectedError] = []
         for address, until in split_deadline_among_addresses(
             await resolve_host(self.host, deadline, NotConnectedError), deadline
         ):
             try:
                 sock = await open_tcp_socket(address, self.port, until)
             except OSError as error:
-                failure = build_connect_error(NotConnectedError, str(self), error)
-                failure.refused = isinstance(error, ConnectionRefusedError)
+                failures.append(build_connect_error(NotConnectedError, str(self), error))
+                failures[-1].refused = isinstance(error, ConnectionRefusedError)
                 continue
             self._streams = await self._open_streams(sock, deadline)
             self.peer_ip, self._has_answered = address.ip, False
             if self._access.credentials:
                 await self.call("AUTH", *self._access.credentials)
             return
-        raise failure
+        raise failures[-1]
 
     async def call(self, *command: str | bytes | int) -> Any:
         """Run one command and return its reply."""

@@ -113,7 +113,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         if isinstance(error, CommandRefusedError) and error.code == "LOADING":
             return RetryableRefusal(str(error))  # a drained primary turns into a replica at once
         if isinstance(error, NotConnectedError):
-            return Failed.from_finding(error.finding)
+            return Failed(error.reason, Code(error.finding.code))
         return Failed(str(error)) if isinstance(error, CommandRefusedError) else Unknown(str(error))
 
     def node_connection_id(self, node: Node) -> NodeEndpoint:

@@ -6,11 +6,17 @@
 from collections.abc import Callable, Mapping
 
 from .template import Template
+lazy from .erlang import ERLANG
+lazy from .links import LINKS
 lazy from .members import MEMBERS
 lazy from .planner import PLANNER
+lazy from .stages import STAGES
 
 AREAS: Mapping[str, Callable[[], Mapping[str, Template]]] = {
     "members": lambda: MEMBERS,
+    "stages": lambda: STAGES,
+    "erlang": lambda: ERLANG,
+    "links": lambda: LINKS,
     "planner": lambda: PLANNER,
 }
 

@@ -57,7 +57,20 @@ class Renderer:
         return text if step else f"{text}."
 
     def cause(self, finding: Finding) -> str:
-        return self._format(find_template(finding.template).cause, finding)
+        template = find_template(finding.template)
+        cause = self._format(template.cause, finding)
+        if not (template.headline and finding.nodes):
+            return cause
+        if cause and len(finding.evidence) > 1 and "{evidence}" in template.cause:
+            cause = f"for example, {cause}"
+        return ": ".join(filter(None, (self.headline(finding), cause)))
+
+    def headline(self, finding: Finding) -> str:
+        """Return the problem of a finding's nodes in a few words, such as "web3 has the wrong cookie"."""
+        if not finding.template:
+            return f"{self._format('{nodes}', finding)}: {getattr(finding.code, 'summary', '') or finding.cause}"
+        template = find_template(finding.template)
+        return self._format(template.headline or template.cause, finding)
 
     def remedy(self, finding: Finding) -> str:
         """Return the advice and the next step."""

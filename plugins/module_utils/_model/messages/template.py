@@ -62,6 +62,7 @@ class Template(NamedTuple):
 
     ``cause``: the subject, the fact and its consequence.
     ``remedy``: the advice for which no command exists. It starts with a capital letter.
+    ``headline``: the subject and the fact in a few words, which the cause then explains. A text without nodes omits it.
     ``needs_subject``: the cause does not name the nodes, so each output puts them and their step before it.
     """
 
@@ -69,4 +70,5 @@ class Template(NamedTuple):
     cause: str
     remedy: str = ""
     step: NextStep | None = None
+    headline: str = ""
     needs_subject: bool = False

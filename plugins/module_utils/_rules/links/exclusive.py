@@ -16,7 +16,7 @@ from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.policy import REJOIN_WINDOW, format_minutes
 from ..._model.reasons import Reason
-from ..base import describe_wait_for_silent_members, refuse_connect, unresponsive_member_message
+from ..base import refuse_connect_for, refuse_for_busy_member
 from .transitive import AutoConnectMeshRules, ConnectedNodeGroup, connect_separate_groups
 
 
@@ -28,7 +28,7 @@ class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
         """
         if not observation.silent_members or name not in observation.views:
             return None
-        return Refusal(f"the removal {describe_wait_for_silent_members(observation)}", Reason.NO_ANSWER)
+        return Refusal.from_template("links.silent_members", silent=tuple(sorted(observation.silent_members)))
 
     def lacks_only_synchronisation(self, names: Set[str], observation: Observation) -> bool:
         views = observation.views
@@ -54,7 +54,7 @@ class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
             obstacle = _why_rejoin_is_unsafe(island, views)
             for node in island.rejoining:
                 if obstacle:
-                    yield refuse_connect(node, Reason.UNSTEADY, obstacle)
+                    yield refuse_connect_for(node, obstacle)
                 else:
                     detail = _describe_rejoin(node, island.names, views)
                     yield Action(CONNECT, node, Reason.REJOIN, hub, detail=detail, rejoin=True)
@@ -63,12 +63,7 @@ class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
         self, node: str, lacking: Sequence[str], observation: Observation
     ) -> Iterator[Action]:
         if lacking:
-            yield refuse_connect(
-                node,
-                Reason.UNSTEADY,
-                f"the node is not linked to {', '.join(lacking)}, and is unreachable, so it cannot be made to "
-                "rejoin. Restore access to it, or restart it",
-            )
+            yield refuse_connect_for(node, Refusal.from_template("links.partly_linked", lacking=tuple(lacking)))
 
 
 def _describe_rejoin(node: str, island: Sequence[str], views: Mapping[str, View]) -> str:
@@ -85,19 +80,15 @@ def _describe_rejoin(node: str, island: Sequence[str], views: Mapping[str, View]
     return f"the node has to leave and rejoin, because {cause}. The application sees a short partition"
 
 
-def _why_rejoin_is_unsafe(island: ConnectedNodeGroup, views: Mapping[str, View]) -> str | None:
+def _why_rejoin_is_unsafe(island: ConnectedNodeGroup, views: Mapping[str, View]) -> Refusal | None:
     """Return why it is unsafe to make members of this connected group leave and rejoin now, or None if it is safe."""
     busy_members = [name for name in island.names if views[name].busy]
     if busy_members:
-        return unresponsive_member_message(views[busy_members[0]])
+        return refuse_for_busy_member(views[busy_members[0]])
     if len(island.rejoining) * 2 > len(island.names):
-        lacking = f"{len(island.rejoining)} of the {len(island.names)} members of the node's connected group lack links"
-        return f"{lacking}, too many to rejoin safely. If this persists, check the network between the members"
+        return Refusal.from_template("links.too_many_rejoins", count=len(island.rejoining), total=len(island.names))
     recently_rejoined = [name for name in island.lacking if views[name].rejoined]
     if recently_rejoined:
-        return (
-            f"{min(recently_rejoined)} left and rejoined within the last {format_minutes(REJOIN_WINDOW)}, and links "
-            "are missing again, so some members probably reject each other. Check that cookies or keys match on all "
-            "members. The rejoin is retried after that period"
-        )
+        window = format_minutes(REJOIN_WINDOW)
+        return Refusal.from_template("links.rejoined_recently", member=min(recently_rejoined), window=window)
     return None

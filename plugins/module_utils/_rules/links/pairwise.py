@@ -10,20 +10,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import repeat
 
-from ..._model.findings import Code
+from ..._model.findings import Code, Refusal
 from ..._model.graph import find_connected_groups
-from ..._model.names import abbreviate_names
+from ..._model.names import natural_sorted
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
-from ..base import Rules, refuse_connect
-
-NO_MEMBER_REACHABLE = "no reachable member is available to connect the node. This clears when a member responds"
-_MAY_BE_MEMBER = (
-    "the node does not respond, so it may be a member whose data a custom connect would erase. This clears when it "
-    "responds"
-)
+from ..base import Rules, refuse_connect_for
 
 _NODE_FIELD_INDEX = Action._fields.index("node")
 
@@ -38,7 +32,7 @@ class ConnectEveryPairRules(Rules):
         yield from self._connect_answering(answering, observation)
         for node in sorted(wanted - frozenset(observation.views)):
             if not answering:
-                yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
+                yield refuse_connect_for(node, Refusal.from_template("links.no_member"))
             observers = [name for name in answering if node not in observation.views[name].connected_peers]
             yield from self._connect_unreachable(node, observers, observation)
 
@@ -61,17 +55,15 @@ class ConnectFromMembersRules(ConnectEveryPairRules):
 
     def _connect_unreachable(self, node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
         if observers:
-            yield refuse_connect(node, Reason.NO_ANSWER, _MAY_BE_MEMBER)
+            yield refuse_connect_for(node, Refusal.from_template("links.may_be_member"))
 
     def _connect_answering(self, answering: Sequence[str], observation: Observation) -> Iterator[Action]:
         views, later, known = observation.views, set(answering), observation.known_members
         island = _select_main_island(frozenset(answering), observation)
         unread = known.intersection(observation.unreachable) - observation.members
         if len(unread) > len(known.intersection(island)):
-            detail = (
-                f"{abbreviate_names(unread)} may be the cluster, and a custom connect waits until a member responds"
-            )
-            yield from (refuse_connect(name, Reason.NO_ANSWER, detail) for name in sorted(later.difference(island)))
+            refusal = Refusal.from_template("links.may_be_cluster", unread=natural_sorted(unread))
+            yield from (refuse_connect_for(name, refusal) for name in sorted(later.difference(island)))
             return
         for name in sorted(later.intersection(island), key=partial(_rank_as_member, observation)):
             later.remove(name)
@@ -123,8 +115,8 @@ def plan_connects_for_unreachable_node(
     """
     why = observation.unreachable.get(node)
     if why and why.silent and observers:
-        detail = why.cause if why.code == Code.NOT_QUERIED else "the node accepts connections, but does not respond"
-        yield refuse_connect(node, Reason.NO_ANSWER, detail)
+        template = "links.not_queried" if why.code == Code.NOT_QUERIED else "links.frozen"
+        yield refuse_connect_for(node, Refusal.from_template(template))
         return
     for observer in observers:
         yield _build_connect_action(node, observer, observation.views[observer])

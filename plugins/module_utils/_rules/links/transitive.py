@@ -7,13 +7,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 from typing import NamedTuple
 
+from ..._model.findings import Refusal
 from ..._model.graph import find_connected_groups, select_youngest
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
-from ..base import Rules, refuse_connect
-from .pairwise import NO_MEMBER_REACHABLE, connect_pairs, plan_connects_for_unreachable_node
+from ..base import Rules, refuse_connect_for
+from .pairwise import connect_pairs, plan_connects_for_unreachable_node
 
 
 class AutoConnectMeshRules(Rules):
@@ -74,7 +75,7 @@ class AutoConnectMeshRules(Rules):
             return
         yield from plan_connects_for_unreachable_node(node, [hub] if hub else [], observation)
         if not hub:
-            yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
+            yield refuse_connect_for(node, Refusal.from_template("links.no_member"))
 
     def _connect_partly_linked_node(
         self, node: str, lacking: Sequence[str], observation: Observation

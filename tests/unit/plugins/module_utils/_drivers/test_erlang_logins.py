@@ -95,5 +95,5 @@ def test_join_is_held_only_for_a_running_member_whose_handshake_fails_twice(run,
 def test_finding_names_the_member_to_restart(run):
     (path,) = run({"xa": COOKIE}).broken
     (finding,) = path.findings
-    assert path.cause == "a completes no new connection from x (rejected)"
-    assert (finding.code, finding.remedy) == (Code.LOGIN_FAILED, "Restart a, or give it the cluster's cookie again")
+    assert (finding.template, finding.code) == ("links.no_login", Code.LOGIN_FAILED)
+    assert (finding.nodes, finding.observer) == (("a",), "x")

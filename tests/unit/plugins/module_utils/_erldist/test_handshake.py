@@ -89,33 +89,33 @@ def test_flags_request_a_hidden_node_without_atom_cache_or_fragments() -> None:
 
 
 @pytest.mark.parametrize(
-    ("frames", "kind", "text"),
+    ("frames", "kind", "template"),
     [
-        ([b"salive"], NameInUse, "'me@127.0.0.1': choose another driver_config.node_name"),
-        ([b"snok"], NameInUse, "'me@127.0.0.1'"),
-        ([b"snot_allowed"], HandshakeRefused, r"\(not_allowed\)"),
-        ([b"snamed:"], ProtocolError, "status"),
-        ([b"shello"], ProtocolError, "status"),
-        ([b""], ProtocolError, "status"),
-        ([b"HTTP/1.1 400 Bad Request"], ProtocolError, "check address and port"),
-        ([OK, challenge_from("app@10.0.0.2")], WrongNode, "answers as 'app@10.0.0.2'"),
-        ([OK, challenge_from(PEER)[:-1]], ProtocolError, "truncated"),
-        ([OK, b"n" + bytes(30)], ProtocolError, "challenge"),
-        ([OK, challenge_from(PEER), b"a" + bytes(16)], CookieRejected, "driver_config.cookie"),
-        ([OK, challenge_from(PEER), b"a" + bytes(15)], ProtocolError, "acknowledgement"),
+        ([b"salive"], NameInUse, "own_name_in_use"),
+        ([b"snok"], NameInUse, "own_name_in_use"),
+        ([b"snot_allowed"], HandshakeRefused, "not_allowed"),
+        ([b"snamed:"], ProtocolError, "other_protocol"),
+        ([b"shello"], ProtocolError, "other_protocol"),
+        ([b""], ProtocolError, "other_protocol"),
+        ([b"HTTP/1.1 400 Bad Request"], ProtocolError, "other_protocol"),
+        ([OK, challenge_from("app@10.0.0.2")], WrongNode, "other_name"),
+        ([OK, challenge_from(PEER)[:-1]], ProtocolError, "other_protocol"),
+        ([OK, b"n" + bytes(30)], ProtocolError, "other_protocol"),
+        ([OK, challenge_from(PEER), b"a" + bytes(16)], CookieRejected, "wrong_cookie"),
+        ([OK, challenge_from(PEER), b"a" + bytes(15)], ProtocolError, "other_protocol"),
     ],
 )
 def test_failed_handshake_raises_the_matching_error_without_the_cookie(
-    frames: list[bytes], kind: type[UnreachableError], text: str
+    frames: list[bytes], kind: type[UnreachableError], template: str
 ) -> None:
     handshake = new_handshake()
     handshake.start()
     for frame in frames[:-1]:
         handshake.handle_frame(frame)
-    with pytest.raises(UnreachableError, match=text) as caught:
+    with pytest.raises(UnreachableError) as caught:
         handshake.handle_frame(frames[-1])
-    assert caught.type is kind
-    assert WHERE in caught.value.reason
+    assert (caught.type, caught.value.finding.template) == (kind, f"erlang.{template}")
+    assert caught.value.finding.evidence == (caught.value.answers_as or WHERE,)
     assert COOKIE not in caught.value.reason
 
 

@@ -7,18 +7,19 @@ import asyncio
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._loop import path_watch
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import refuse_connect
+
+from tests.harness.simulation.paths import blocked_path
 
 SEEN = Observation({name: View(name, frozenset()) for name in "abxy"})
 BLOCKED = [refuse_connect(name, Reason.NO_PATH, "") for name in "xy"]
 
 
 def paths(pairs):
-    return [BrokenPath(*pair, "") for pair in pairs.split()]
+    return [blocked_path(*pair) for pair in pairs.split()]
 
 
 @pytest.mark.parametrize(

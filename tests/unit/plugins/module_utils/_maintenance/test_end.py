@@ -9,7 +9,6 @@ from unittest.mock import AsyncMock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
@@ -21,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.nodes import find_successors
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
+from tests.harness.simulation.paths import blocked_path
 
 from .scenes import Servers, TimedScene, findings, mesh_scene
 from .test_maintenance import NAMES, A, B, C, D, E, codes, members
@@ -202,7 +202,7 @@ def test_node_that_cannot_reach_a_member_is_not_connected(tmp_path):
         tests_paths = True
 
         async def find_broken_paths(self, pairs):
-            return [BrokenPath(A, E, "no reply")]
+            return [blocked_path(A, E)]
 
     scene = mesh_scene(tmp_path, Cluster(NAMES[1:], [A]), Firewalled)
     assert ("no reply" in scene.end(A)["msg"], scene.driver.started_actions) == (True, [])

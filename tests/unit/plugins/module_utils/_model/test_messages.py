@@ -24,16 +24,48 @@ SNAPSHOTS = Path(__file__).with_name("messages.txt")
 TEMPLATES = {f"{area}.{name}": one for area, load in AREAS.items() for name, one in load().items()}
 NOW = 1_799_547_900.0  # 2027-01-10 02:25 UTC
 REPORT = Renderer(lambda name: name.partition("@")[2] or name, now=NOW)
+CONNECTION = {"evidence": ("10.0.0.4:9100",), "error": "the system's error", "alert": "unknown ca", "seconds": 5}
 EXAMPLES: dict[str, dict[str, Any]] = {
     "members": {"since": NOW - 900, "until": NOW + 7200, "restarted": ("chat@web1",)},
+    "stages": {**CONNECTION, "service": "epmd", "name": "chat.prod.svc.cluster.local"},
+    **{f"stages.{key}": {"evidence": ("web4",)} for key in ("name_not_resolved", "dns_timeout")},
+    "erlang": {
+        **CONNECTION,
+        **{"registered": "billing", "found": "shop", "listed": "chat", "naming": "set config.node_basename: shop"},
+        **{"got": "an unknown status", "size": 18516, "limit": 4096, "task": "finish the handshake"},
+        **{"own_name": "remsh-1@127.0.0.1", "own_host": "127.0.0.1"},
+    },
+    **{f"erlang.{key}": {"evidence": ("shop@web4",)} for key in ("other_name", "misnamed")},
+    "erlang.certificate_for_other_host": {"evidence": ("'web9'",)},
+    "erlang.local_name": {"evidence": ("chat@127.0.0.1",)},
+    **{f"erlang.{key}": {"evidence": ("'web4'",)} for key in ("invalid_name", "invalid_server_name")},
+    "erlang.invalid_answer": {"evidence": ("not a list of node names",), "query": "list_nodes"},
+    "erlang.call_failed": {"evidence": ("ring:members/0 failed on chat@web4: badarg",)},
+    "links": {
+        **CONNECTION,
+        **{"sources": ("chat@web1", "chat@web2"), "targets": ("chat@web3", "chat@web4"), "ports": ("4369",)},
+        **{"others": "chat@web5 to chat@web3", "own": "long", "other": "short", "found": "shop@web9"},
+        **dict.fromkeys(("member", "unread", "silent", "lacking"), "chat@web1"),
+        **{
+            "process": "`global`",
+            "count": 3,
+            "total": 4,
+            "window": "10 minutes",
+            "summary": "the connection timed out",
+        },
+        **{"call": "ring:join/1", "option": "connect"},
+    },
     "planner": {},
 }
-"""An example of each fact, by area. A fact that only chooses a part of a text needs none."""
+"""An example of each fact, by area or by template. A fact that only chooses a part of a text needs none."""
 
 
 def build_example(key: str, nodes: tuple[str, ...], has_options: bool) -> Finding:
     """Return a template's finding, with or without the facts that are optional."""
-    text, known = repr(TEMPLATES[key]), {"observer": "chat@web1", **EXAMPLES[key.partition(".")[0]]}
+    text, known = (
+        repr(TEMPLATES[key]),
+        {"observer": "chat@web1", **EXAMPLES[key.partition(".")[0]], **EXAMPLES.get(key, {})},
+    )
     optional = set(re.findall(r"\{(\w+):[?!]", text)) - {"nodes"}
     needed = {*re.findall(r"\{(\w+)[:}]", text), *re.findall(r"\b(?:on|until)='(\w+)'", text)} - {"nodes"} - optional
     facts = {name: known[name] for name in needed}

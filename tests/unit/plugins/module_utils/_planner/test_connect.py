@@ -74,7 +74,8 @@ def test_rejoin_is_refused_if_a_recent_rejoin_did_not_help() -> None:
     )
     assert not found.connects
     assert [(action.node, action.reason) for action in found.refusals] == [(name(5), "unsteady")]
-    assert f"{name(4)} left and rejoined within the last 10 minutes" in found.refusals[0].detail
+    finding = found.refusals[0].finding
+    assert (finding.template, finding.facts["member"]) == ("links.rejoined_recently", name(4))
 
 
 @pytest.mark.parametrize("rules", [EXCLUSIVE, PAIRWISE])

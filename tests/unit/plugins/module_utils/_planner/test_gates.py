@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding, Refusal
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath, Hold, HoldStatus
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Hold, HoldStatus
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import (
     CONNECT,
@@ -23,6 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates im
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from tests.harness.planner import plan
+from tests.harness.simulation.paths import blocked_path
 
 from .plans import AT_ONCE, EXCLUSIVE, PAIRWISE, discovered, lettered, listing, mesh, name, table
 from .test_connect import without_link
@@ -127,7 +128,7 @@ ANY_NAME = replace(AT_ONCE, scope=("*",))
         ({"holds": held(CONNECT, "x")}, {"x": "held"}),
         ({"holds": held(CONNECT, "x", mesh="ab")}, {"x": "held"}),
         ({"holds": held(CONNECT, "x", mesh="cd")}, {}),
-        ({"broken_paths": [BrokenPath("a", "x", "no route")]}, {"x": "no_path"}),
+        ({"broken_paths": [blocked_path("a", "x")]}, {"x": "no_path"}),
         ({"dispute": "the pods' lists differ"}, {"p": "superseded"}),
         ({"withheld": WITHHELD}, {"x": "superseded"}),
         ({"withheld": {"p": "why", "z": "why"}}, {}),
@@ -237,5 +238,5 @@ def test_held_member_stays_among_the_nodes_that_the_rules_plan_for():
 
 def test_node_that_the_rules_refuse_keeps_their_reason_despite_a_broken_path():
     seen = replace(lettered("ab y"), unreachable={"x": Unreachable("timeout", silent=True)})
-    gates = replace(NO_STORED_STATE, broken_paths=[BrokenPath("a", "x", "no route")])
+    gates = replace(NO_STORED_STATE, broken_paths=[blocked_path("a", "x")])
     assert steps(plan(listing("abxy"), seen, ANY_NAME, EXCLUSIVE, gates=gates)) == {"x": "no_answer", "y": "connect"}

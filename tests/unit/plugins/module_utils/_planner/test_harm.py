@@ -8,7 +8,6 @@ from dataclasses import replace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import (
     Baseline,
-    BrokenPath,
     Harm,
     Hold,
     StepKey,
@@ -31,6 +30,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.harm imp
     is_connect_harmless,
     take_baseline,
 )
+
+from tests.harness.simulation.paths import blocked_path
 
 from .plans import PAIRWISE, lettered, table
 
@@ -152,7 +153,7 @@ def test_lost_links_are_counted_against_the_links_of_all_meshes():
         pytest.param(before(), "abc x", (), id="no loss"),
         pytest.param(before(was_steady=False), "abc x", (), id="no loss in an unsteady mesh"),
         pytest.param(before(has_quorum=True, voters={"a": "a"}), "abc x", (), id="the table cannot be read"),
-        pytest.param(before(), "ab ac x", [BrokenPath("b", "c", "no route")], id="the network is broken"),
+        pytest.param(before(), "ab ac x", [blocked_path("b", "c")], id="the network is broken"),
         pytest.param(before(connects=""), "ab ac", (), id="no step"),
     ],
 )

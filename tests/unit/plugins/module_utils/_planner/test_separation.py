@@ -6,7 +6,8 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.beam.probe import Attempt, describe_attempt
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath, Hold, HoldStatus
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
@@ -15,6 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.separati
     find_nodes_to_keep_out,
     find_pairs_to_be_linked,
 )
+
+from tests.harness.simulation.paths import blocked_path
 
 from .plans import lettered
 
@@ -28,7 +31,7 @@ def hold(nodes, mesh, is_due=False):
 
 
 def kept_out(links, nodes, broken="", holds=(), is_mesh=True):
-    paths = [BrokenPath(*pair, pair) for pair in broken.split()]
+    paths = [blocked_path(*pair) for pair in broken.split()]
     found = find_nodes_to_keep_out(connects(nodes), lettered(links), paths, holds, is_mesh)
     return {node: action.reason for node, action in found.items()}
 
@@ -94,9 +97,31 @@ def test_hold_that_is_not_about_links_does_not_decide_which_island_is_the_cluste
     assert kept_out("ab x", "x", "ax", [hold("a", "")]) == {"x": "no_path"}
 
 
-@pytest.mark.parametrize(("members", "evidence"), [("abc", "a; b; c"), ("abcd", "a; b; c; 1 more pairs fail too")])
-def test_refusal_shows_three_broken_paths_and_each_remedy_once(members, evidence):
-    findings = (Finding("", Code.UNREACHABLE), Finding("", Code.UNREACHABLE, "Open the port"))
-    broken = [BrokenPath(one, "x", one, findings) for one in members]
-    finding = find_nodes_to_keep_out(connects("x"), lettered(f"{members} x"), broken, (), True)["x"].finding
-    assert (finding.evidence, finding.remedy) == ((evidence,), "Open the port")
+def refusal_for(paths):
+    return find_nodes_to_keep_out(connects("x"), lettered("ab ac bc xy"), paths, (), True)["x"].finding
+
+
+@pytest.mark.parametrize(
+    ("one_way", "both_ways", "expected"),
+    [
+        pytest.param("", "xa xb ya yb", ("ab", "xy", ""), id="a split"),
+        pytest.param("xa xb ya yb", "", ("xy", "ab", ""), id="only towards the cluster"),
+        pytest.param("ax", "", ("a", "x", ""), id="one path"),
+        pytest.param("", "xa xb ya", ("a", "xy", "b to x"), id="one pair works"),
+        pytest.param("ax by", "", ("a", "x", "b to y"), id="two separate pairs"),
+        pytest.param("ax bx ya", "", ("ab", "x", "y to a"), id="opposite directions"),
+    ],
+)
+def test_refusal_groups_only_the_paths_that_are_broken(one_way, both_ways, expected):
+    paths = [blocked_path(*pair, both_ways=pair in both_ways) for pair in f"{one_way} {both_ways}".split()]
+    finding = refusal_for(paths)
+    assert (finding.code, finding.facts["ports"]) == (Reason.NO_PATH, ("4369",))
+    assert tuple("".join(finding.facts[key]) for key in ("sources", "targets", "others")) == expected
+
+
+def test_refusal_has_all_ports_of_its_group_and_merges_no_other_kind_of_failure():
+    cookie = describe_attempt("b", "x", Attempt(Code.LOGIN_FAILED, "links.own_cookie"))
+    paths = [BrokenPath("b", "x", (cookie,)), blocked_path("a", "x", 9100), blocked_path("a", "y", 9101)]
+    finding = refusal_for(paths)
+    assert (finding.template, finding.facts["ports"]) == ("links.blocked", ("9100", "9101"))
+    assert (finding.facts["sources"], finding.facts["others"]) == (("a",), "b to x")

@@ -7,7 +7,6 @@ import asyncio
 from dataclasses import replace
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import RunContext
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     RUNS,
@@ -32,6 +31,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.transition
 
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
+from tests.harness.simulation.paths import blocked_path
 from tests.harness.simulation.runs import Runs
 
 A, B, C, D, X, Y = (f"app@10.0.0.{number}" for number in range(1, 7))
@@ -64,7 +64,7 @@ class Mesh(SimulatedDriver):
         return self._incarnations(self.cluster.alive.intersection(node.name for node in nodes))
 
     async def find_broken_paths(self, pairs):
-        return [BrokenPath(*pair, "no reply") for pair in pairs if self.firewalled.intersection(pair)]
+        return [blocked_path(*pair) for pair in pairs if self.firewalled.intersection(pair)]
 
     async def undo_connects(self, nodes, mesh):
         self.undone += nodes

@@ -9,7 +9,6 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.operations import RedisOperation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import (
-    BrokenPath,
     DataLoss,
     Harm,
     Hold,
@@ -30,6 +29,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.harm imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import Pause
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
+from tests.harness.simulation.paths import blocked_path
 from tests.harness.simulation.runs import Runs, RunsWithoutGuests, pruned, refusals
 
 A, B, C, D, X, Y, Z = NODES = [f"app@10.0.0.{number}" for number in range(1, 8)]
@@ -194,7 +194,7 @@ def test_loss_with_another_possible_cause_is_a_warning(tmp_path, fault, doubt):
 
 def test_links_lost_to_a_broken_network_are_no_harm(tmp_path, monkeypatch):
     async def find_broken_paths(_driver, pairs):
-        return [BrokenPath(*pair, "no reply") for pair in pairs if set(pair) == {A, B}]
+        return [blocked_path(*pair) for pair in pairs if set(pair) == {A, B}]
 
     runs = connect_halfway(tmp_path)
     monkeypatch.setattr(SimulatedDriver, "tests_paths", True)

@@ -10,7 +10,6 @@ from itertools import combinations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import classify_connect_error
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import OUTSIDE_CODES, Code, Finding
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed
@@ -29,6 +28,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
     membership_result,
 )
 
+from tests.harness.simulation.paths import blocked_path
+
 from .._planner.plans import discovered, mesh, name
 from .test_record import recorded
 
@@ -37,13 +38,13 @@ def rejected(number: int, remedy: str = "check the cookie") -> Unreachable:
     return Unreachable("", Code.LOGIN_FAILED, remedy, (f"cookie rejected by {name(number)}",))
 
 
-def test_refusals_with_one_cause_share_an_entry_whatever_their_evidence() -> None:
-    paths = [BrokenPath(name(1), name(number), f"{name(1)} cannot reach {name(number)}") for number in range(2, 52)]
+def test_refusals_with_one_cause_share_an_entry() -> None:
+    paths = [blocked_path(name(1), name(number)) for number in range(2, 52)]
     found, observation = discovered(*range(1, 52)), mesh(*((number,) for number in range(1, 52)))
     connects = [Action(CONNECT, path.other, Reason.MISSING, path.one) for path in paths]
-    paths += [BrokenPath(one.other, two.other, f"{two.other} is cut off") for one, two in combinations(paths, 2)]
+    paths += [blocked_path(one.other, two.other) for one, two in combinations(paths, 2)]
     (shared,) = refusal_findings(Plan(tuple(find_nodes_to_keep_out(connects, observation, paths, (), True).values())))
-    assert (shared.code, len(shared.nodes), len(shared.evidence)) == (Reason.NO_PATH, len(found.nodes) - 1, 50)
+    assert (shared.code, len(shared.nodes)) == (Reason.NO_PATH, len(found.nodes) - 1)
 
 
 def test_refusal_keeps_the_name_of_its_node_in_a_command() -> None:
@@ -67,7 +68,7 @@ def test_node_outside_the_cluster_gets_one_warning(code: Code) -> None:
 def test_warnings_give_each_cause_once() -> None:
     frozen = Finding("it hangs", Code.UNRESPONSIVE, nodes=("kv3",))
     connect = Finding("it does not respond", Reason.NO_ANSWER, nodes=("kv3",), action=CONNECT)
-    step = Finding(frozen.cause, Code.PEER_UNREACHABLE, nodes=("kv3",), observer="kv1", action=CONNECT)
+    step = Finding.from_template("links.unreachable_from_both", nodes=("kv3",), observer="kv1", action=CONNECT)
     fault = Finding("there is no leader", Code.CLUSTER_FAULT)
     prune = Finding(fault.cause, Reason.NO_QUORUM, nodes=("kv4",), action=PRUNE)
     assert format_warnings("kv", [fault, connect, step, prune, frozen]) == [
