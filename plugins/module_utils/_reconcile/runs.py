@@ -56,7 +56,7 @@ def inspect_cluster(
                 strategy = " + ".join(dict.fromkeys(one.strategy for one in topology.source.parts))
                 seen, named = record.observation, context.named_hosts
                 known = await read_known_names({*record.discovery.names, *seen.members}, named, record.discovery, seen)
-                snapshot = RunSnapshot(strategy, phases, record.discovery, seen, plan, known, context.awx)
+                snapshot = RunSnapshot(strategy, phases, record.discovery, seen, plan, record.nodes, known, context.awx)
                 explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
     def build_result() -> ModuleResult:

@@ -6,7 +6,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from .._model.graph import find_connected_groups
-from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberTable
+from .._model.member_table import UNSTARTED, MemberTable
 from .._model.names import natural_sorted
 from .._model.observation import Observation, View
 from .._model.reasons import NodeState
@@ -16,7 +16,6 @@ MAX_MATRIX_SIZE = 40
 """The maximum number of members in a link matrix. A larger mesh is summarised by island."""
 
 _BOTH, _ONE_END, _NONE, _UNKNOWN, _SELF = "●", "◐", "·", "?", " "
-STATE_WORDS = {RUNS: "running", SILENT: "unresponsive", DEAD: "down", UNSTARTED: "not started"}
 
 
 def draw_mesh_diagram(topology: str, nodes: Mapping[str, NodeRecord], observation: Observation) -> list[str]:

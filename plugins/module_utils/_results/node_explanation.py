@@ -14,17 +14,16 @@ from .._drivers.base import ConnectionPhase
 from .._io.awx_job import AwxJob
 from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
-from .._model.findings import NO_ANSWER_CODES
 from .._model.given_names import KnownNames
-from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
 from .._model.names import abbreviate_names, has_port, natural_sorted
 from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
 from .._model.observation import Observation, Unreachable
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
-from .._model.reasons import Reason
+from .._model.reasons import NodeState, Reason
 from .._model.results import ExplanationLine, NodeExplanation
 from .._model.suggestions import closest_name
-from .islands import find_islands, links_to_report
+from .islands import links_to_report
+from .nodes import NodeRecord
 
 DOCUMENTATION = "docs/docsite/rst"
 """The directory of the guides, relative to the installed collection."""
@@ -33,25 +32,21 @@ CONVERGE, STRATEGIES, REFUSED = "policy.rst#what-a-round-does", "strategies.rst"
 _MAX_ATTRIBUTES = 4
 _MAX_ATTRIBUTE_LENGTH = 63
 
-_STATE_DESCRIPTIONS = {
-    RUNS: "is running without a vote",
-    SILENT: "is not responding",
-    DEAD: "is dead",
-    UNSTARTED: "has never started",
-}
+_MEMBERSHIP = {True: "is in the cluster", False: "is not in the cluster", None: "may or may not be in the cluster"}
 
 type Advice = tuple[str, str | None]
 """The next step for the user, and the guide with more detail."""
 
 
 class RunSnapshot(NamedTuple):
-    """The inputs for explaining a node: a run's discovery, observation and plan, and the driver's connection steps."""
+    """The inputs for explaining a node: a run's readings, plan and records, and the driver's connection steps."""
 
     strategy: str
     phases: Sequence[ConnectionPhase]
     discovery: Discovery
     observation: Observation
     plan: Plan
+    nodes: Mapping[str, NodeRecord]
     known: KnownNames | None = None
     awx: AwxJob | None = None
 
@@ -115,16 +110,10 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: str | None) -
     observed, plan = snapshot.observation, snapshot.plan
     node = next((one for one in snapshot.discovery.nodes if one.name == name), None)
     why = observed.unreachable.get(name)
-    is_in_cluster = name in next(iter(find_islands(observed, plan)), ())
-    entry = observed.member_table.by_name.get(name) if observed.member_table else None
-    if entry and not is_in_cluster:
-        yield _explanation_line("node", f"{name} is in the member list but {_STATE_DESCRIPTIONS[entry.state]}", False)
-    elif not (observed.peer_lists or observed.member_table):
-        yield _explanation_line("node", f"{name} may or may not be in the cluster: no node can be queried", False)
-    elif is_in_cluster and why and why.code in NO_ANSWER_CODES:
-        yield _explanation_line("node", f"{name} is still in the cluster, but does not respond", False)
-    else:
-        yield _explanation_line("node", f"{name} is {'' if is_in_cluster else 'not '}in the cluster", is_in_cluster)
+    record = snapshot.nodes.get(name)
+    is_member = record is not None and record.state == NodeState.MEMBER
+    state = f" (state: {record.state})" if record and not is_member else ""
+    yield _explanation_line("node", f"{name} {_MEMBERSHIP[record.member if record else False]}{state}", is_member)
     yield _discovery_line(name, node, snapshot)
     yield _explanation_line("address", " is ".join(filter(None, (_display_address(name, node), resolved))), None)
     planned = [action for action in plan.actions if name in (action.node, action.observer)]

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Iterator, Set
 from dataclasses import replace
 
 from .._model.findings import NO_ANSWER_CODES, Code, Finding
-from .._model.member_table import DEAD, RUNS, UNSTARTED
+from .._model.member_table import RUNS, UNSTARTED
 from .._model.nodes import NOT_READY, TERMINATING
 from .._model.observation import Unreachable
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
-from .._model.reasons import Reason, Verdict
+from .._model.reasons import NodeState, Reason, Verdict
 from .._model.trouble import (
     CHANGE_LIMIT,
     CLUSTER,
@@ -31,8 +31,6 @@ from .roster import Sighting
 
 _EXCUSES = (Reason.NOT_YET, Reason.SAMPLES, Reason.UNCONFIRMED, Reason.PARTIAL, Reason.EMPTY)
 """The refusals that are no trouble of their node. The last two are the source's."""
-_STOPPED = (Code.NOT_RUNNING, Code.PORT_CLOSED, Code.CONNECTION_LOST)
-"""The failures that come from a host which responds. After any other, the node may still run."""
 _SEE_STATUS = "Run selfheal.cluster.status for details"
 _START_NODE = "Make sure that the node runs and can be reached"
 _END_PAUSE = "To end the pause, run selfheal.cluster.pause with -e for=0"
@@ -137,9 +135,7 @@ class Examination:
 
     def _describe_lost_member(self, name: str, why: Unreachable, limit: float) -> Symptom:
         """Describe a member that has worked before, without the advice on mistakes in the topology."""
-        table = self._observation.member_table
-        entry = table.by_name.get(name) if table else None
-        is_down = entry.state == DEAD if entry else why.code in _STOPPED and name not in self._observation.members
+        table, is_down = self._observation.member_table, self._record.nodes[name].state == NodeState.DOWN
         # Starting a server that has lost its data can destroy the other copies.
         remedy = _SEE_STATUS if table or not is_down else "Start it, or remove it from the node list"
         evidence = why.evidence[0] if why.evidence and not why.template else why.cause_or_summary

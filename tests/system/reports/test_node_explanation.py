@@ -106,7 +106,7 @@ def test_node_is_explained_only_for_topologies_that_contain_it(
     environment = {"ANSIBLE_STDOUT_CALLBACK": callback, "ANSIBLE_DEPRECATION_WARNINGS": "false"}
     run = ansible.playbook(STATUS, "-i", str(file), "-e", f"node={scenario.dead}", **environment).ok()
     shown = (run.stderr if callback == "stats_json" else run.stdout).splitlines()
-    start = shown.index(f"chat: {scenario.dead} is not in the cluster")
+    start = shown.index(f"chat: {scenario.dead} is not in the cluster (state: down)")
     assert shown[start + 1] == "  discovery  static lists it, ready"
     assert not any(line.startswith("pay: ") for line in shown)
     assert COOKIE not in run.output

@@ -29,6 +29,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_exp
     explain_node,
     matching_nodes,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import without_impossible_connects
 
 from tests.harness.paths import ROOT
@@ -43,14 +44,15 @@ A, B, C = "app@10.0.0.1", "app@10.0.0.2", "app@10.0.0.3"
 
 def _sight(**changes: Any) -> RunSnapshot:
     """Build what a run observes of a whole two-node cluster, with the given changes."""
-    whole = RunSnapshot(
+    seen = RunSnapshot(
         "dns",
         PHASES,
         Discovery.complete([Node(A, "10.0.0.1"), Node(B, "10.0.0.2")]),
         Observation({A: View(A, frozenset({B})), B: View(B, frozenset({A}))}),
         Plan((), frozenset({A, B})),
-    )
-    return whole._replace(**changes)
+        {},
+    )._replace(**changes)
+    return seen._replace(nodes=build_records(seen.discovery, seen.observation, seen.plan))
 
 
 def _explain(query: str, sight: RunSnapshot) -> dict[str, str]:
@@ -74,7 +76,7 @@ def test_healthy_node_passes_all_phases_and_needs_no_action() -> None:
 def test_node_explanation_stops_at_the_failed_connection_step_and_gives_advice_for_it() -> None:
     failed = Observation({A: View(A, frozenset())}, {B: Unreachable("rejected", phase="cookie")})
     lines = _explain(B, _sight(observation=failed, plan=Plan((), frozenset({A}))))
-    assert lines["node"] == f"{B} is not in the cluster"
+    assert lines["node"] == f"{B} is not in the cluster (state: down)"
     assert (lines["epmd"], lines["cookie"]) == ("ok", "rejected")
     assert "view" not in lines
     assert (lines["listed by"], lines["not by"]) == ("no member", A)
@@ -173,7 +175,7 @@ def test_dead_member_is_shown_as_still_in_the_member_list() -> None:
     table = MemberTable("etcd", (MemberEntry("kv3", "fd42", "dead"),))
     observed = Observation({"kv1": View("kv1", frozenset({"kv3"}), down=frozenset({"kv3"}))}, member_table=table)
     lines = _explain("kv3", _sight(observation=observed, plan=Plan((), frozenset({"kv1"}))))
-    assert lines["node"] == "kv3 is in the member list but is dead"
+    assert lines["node"] == "kv3 is in the cluster (state: unreachable)"
     assert lines["down for"] == "kv1"
     assert "listed by" not in lines
     assert "add it to the source" in lines["now"]
@@ -181,11 +183,11 @@ def test_dead_member_is_shown_as_still_in_the_member_list() -> None:
 
 def test_membership_is_unknown_if_no_node_can_be_queried() -> None:
     failed = _sight(observation=Observation({}, dict.fromkeys((A, B), Unreachable("rejected", phase="cookie"))))
-    assert _explain(B, failed)["node"].endswith("may or may not be in the cluster: no node can be queried")
+    assert _explain(B, failed)["node"].startswith(f"{B} may or may not be in the cluster")
     assert "listed by" not in _explain(B, failed)
     assert "now" not in _explain("chat@10.0.0.2", failed), "the source's basename may be wrong"
 
 
 def test_member_on_a_lost_host_is_not_shown_as_healthy() -> None:
     lost = Observation({A: View(A, frozenset({B}))}, {B: Unreachable("no reply", phase="epmd")})
-    assert _explain(B, _sight(observation=lost))["node"] == f"{B} is still in the cluster, but does not respond"
+    assert _explain(B, _sight(observation=lost))["node"] == f"{B} is in the cluster (state: unreachable)"

@@ -7,6 +7,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.trouble import Outsider
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_results import merge_nodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
 
@@ -60,7 +61,7 @@ def test_unready_node_is_joining_until_it_is_overdue(runs, state) -> None:
     stopped = Observation(mesh((1, 2)).views, {C: Unreachable("", Code.NOT_RUNNING)})
     observation = mesh((1, 2), (3,)) if runs else stopped
     assert states(discovery, observation)[2] == "joining"
-    assert states(discovery, observation, overdue={C: "it is late"})[2] == state
+    assert states(discovery, observation, outsiders={C: Outsider(0.0, True, False, is_overdue=True)})[2] == state
 
 
 def test_since_has_the_times_of_a_join_a_crash_and_a_retirement(tmp_path) -> None:

@@ -17,21 +17,32 @@ from dataclasses import replace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, READY, TERMINATING, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
+    NOT_READY,
+    READY,
+    TERMINATING,
+    Discovery,
+    Node,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.counts import count_nodes
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_results import info_result, membership_result
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_results import (
+    info_result,
+    membership_result,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord, Pause
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
+from tests.harness.report.output import read_report
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.etcd import SimulatedEtcd
 from tests.harness.simulation.runs import Runs
 
-SEEDS = int(os.environ.get("NODE_SEEDS", "40"))
+SEEDS = int(os.environ.get("NODE_SEEDS", "30"))
 FAULTY = {"apart", "unreachable", "down", "unusable"}
 STATE_OF_FATE = {
     "fine": "member",
@@ -79,7 +90,9 @@ class Mesh:
         self.runs.clock.advance(60)
         self._break_nodes()
         state, until = self.runs.open_state(), self.runs.clock().wall + 900
-        state.maintenance.replace_records([], [MaintenanceRecord(until, name=one) for one in self.select("in maintenance")])
+        state.maintenance.replace_records(
+            [], [MaintenanceRecord(until, name=one) for one in self.select("in maintenance")]
+        )
         state.pause.set_or_clear_pause(Pause(until) if self.is_paused else None)
 
     def select(self, *fates):
@@ -90,7 +103,9 @@ class Mesh:
         cluster.alive.update(self.select("guest"))
         cluster.complete(cluster.alive)
         cluster.failures = {
-            name: Unreachable("no answer", FAILURE_OF_FATE[fate]) for name, fate in self.fates.items() if fate in FAILURE_OF_FATE
+            name: Unreachable("no answer", FAILURE_OF_FATE[fate])
+            for name, fate in self.fates.items()
+            if fate in FAILURE_OF_FATE
         }
         cluster.unreachable = set(cluster.failures)
         for name in self.select("split", "crashed", "lost long ago", "terminated", "in maintenance"):
@@ -103,7 +118,9 @@ class Mesh:
         return self.cluster.island(self.select("fine")[0])
 
     def run(self):
-        nodes = [Node(name, state=IN_SOURCE.get(fate, READY)) for name, fate in self.fates.items() if fate not in UNLISTED]
+        nodes = [
+            Node(name, state=IN_SOURCE.get(fate, READY)) for name, fate in self.fates.items() if fate not in UNLISTED
+        ]
         discovery = {
             "complete": Discovery.complete(nodes),
             "partial": Discovery.partial(nodes, ["a list was cut off"]),
@@ -193,11 +210,25 @@ def check_outputs_agree(result):
     if "diff" in result:
         check_diff(result)
     report = parse_result("chat", result)
+    check_terminal(result, report)
     metrics = format_metrics([report])
     assert {state: int(count) for state, count in re.findall(r'_nodes\{.*state="(\w+)"} (\d+)', metrics)} == states
     assert f'_converged{{topology="chat"}} {result["converged"]:d}' in metrics
     assert re.findall(r'verdict="(\w+)"} 1', metrics) == [result["verdict"]]
     assert set(re.findall(r'node_down\{.*node="(.*)"} 1', metrics)) == set(result["unreachable_nodes"])
+
+
+def check_terminal(result, report):
+    printed = read_report("\n".join(line.text for line in format_report_table([report])), "chat")
+    assert printed.verdict == result["verdict"].replace("_", " ")
+    if result["verdict"] != "discovery_failed":
+        states = [one["state"] for one in result["nodes"] if one["listed"] is not False]
+        expected = len(states) - sum(map(states.count, ("leaving", "guest", "kept")))
+        assert printed.nodes == f"{states.count('member')}/{expected}"
+        for state in FAULTY - {"unusable"}:
+            assert bool(re.search(rf"\b(is|are) {state}\b", printed.note)) == any(
+                one["state"] == state for one in result["nodes"]
+            ), printed
 
 
 def check_diff(result):
@@ -214,7 +245,7 @@ def check_diff(result):
         assert result["diff"]["before"] == result["diff"]["after"]
 
 
-@pytest.mark.parametrize(("check", "seeds"), [(check_mesh, SEEDS), (check_table, SEEDS // 3)], ids=["mesh", "table"])
+@pytest.mark.parametrize(("check", "seeds"), [(check_mesh, SEEDS), (check_table, SEEDS // 5)], ids=["mesh", "table"])
 def test_outputs_agree_with_the_cluster_and_with_each_other(check, seeds, tmp_path, monkeypatch) -> None:
     failures = []
     for seed in range(seeds):

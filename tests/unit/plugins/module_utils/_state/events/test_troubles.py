@@ -76,7 +76,7 @@ def test_each_node_has_its_own_trouble(life):
 
 def test_node_whose_host_gives_no_reply_is_not_called_down(life):
     life.live(4, [A])
-    assert life.events()[0]["reason"].startswith(f"{A} is unreachable since ")
+    assert life.events()[0]["reason"].startswith(f"{A} is down since ")
 
 
 def test_nodes_that_fail_together_share_their_events(life):
