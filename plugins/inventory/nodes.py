@@ -168,10 +168,12 @@ compose:
   ansible_user: "'deploy'"
 """
 
+import gc
 import os
 from collections.abc import Callable, Mapping, MutableMapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
+from functools import cache
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
@@ -284,6 +286,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             unread = {} if self._variables else {path: problem}
         if self._others.cluster_files and needs_topology_hosts():
             self._add_stand_ins(unread)
+        _freeze_loaded_objects()
         self._problems.print_errors()
 
     def _add_stand_ins(self, unread: Mapping[str, str]) -> None:
@@ -634,6 +637,15 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         if isinstance(value, (bool, int, float)):
             entry, variables = {**entry, "key": _KEYED_GROUP_VARIABLE}, {**variables, _KEYED_GROUP_VARIABLE: str(value)}
         self._add_host_to_keyed_groups([entry], variables, host, strict=strict)
+
+
+@cache
+def _freeze_loaded_objects() -> None:
+    """Exempt the loaded code and inventory from garbage collection, which takes a tenth of a short run, mostly at exit.
+
+    Frozen objects are never finalized, so this happens only once, and before Ansible has loaded a play or a callback.
+    """
+    gc.freeze()
 
 
 def _set_vars(host: Host, variables: Mapping[str, Any]) -> None:
