@@ -100,6 +100,9 @@ class ListedCluster:
         if not self.reads_project:
             self.is_confirmed = self.label.startswith(SCHEDULE_LABEL)  # claims ask which schedule uses a state
             return folder
+        if self.label and self.label in read_state_if_possible(folder).files:
+            self.is_confirmed = True  # without a list of all states, which would slow down a fleet
+            return folder
         parent, name = os.path.split(folder)
         namesakes: list[str] = []
         with suppress(OSError):

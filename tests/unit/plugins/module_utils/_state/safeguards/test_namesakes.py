@@ -161,6 +161,15 @@ def test_live_source_and_a_lone_task_need_neither_a_state_nor_a_discovery(tmp_pa
     assert ListedCluster(task.topology, None).find_state("/none/chat") == "/none/chat"
 
 
+def test_known_file_finds_its_state_without_listing_all_states(tmp_path, monkeypatch):
+    file = File(tmp_path / "app.cluster.yml")
+    file.converge(NODES)
+    folder, cluster = location(file), ListedCluster(file.topology, str(file.path))
+    with monkeypatch.context() as patch:
+        patch.setattr(namesakes.os, "listdir", Mock(side_effect=AssertionError))
+        assert (cluster.find_state(folder), cluster.is_confirmed) == (folder, True)
+
+
 def test_staging_keeps_its_state_after_that_of_production_was_deleted(tmp_path):
     production, staging = (File(tmp_path / name / "app.cluster.yml", nodes) for name, nodes in PLACES)
     assert (production.is_paused, staging.is_paused) == (False, False)
