@@ -21,6 +21,7 @@ ROWS = (
     "simulated",
     "mesh",
     "prune",
+    "plays",
     "healthy",
     "startup",
     "discovery_play",

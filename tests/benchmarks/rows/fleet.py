@@ -28,7 +28,6 @@ def findings(quick: bool) -> Iterator[Finding]:
     with TemporaryDirectory() as directory, beams(5) as nodes:
         join(nodes)
         commands = Commands(Path(directory))
-        ping = commands.playbook("ping", {"ansible.builtin.ping": {}}, "topologies")
         debug = commands.playbook("debug", {"ansible.builtin.debug": {}}, "topologies")
 
         def command(count: int, playbook: str | Path = _CONVERGE, options: Mapping[str, bool] = _ONLY_HOSTS) -> Command:
@@ -36,25 +35,10 @@ def findings(quick: bool) -> Iterator[Finding]:
             file = {"plugin": "selfheal.cluster.nodes", **options, "topologies": topologies}
             return "ansible-playbook", "-i", commands.write(f"of{count}{''.join(options)}.cluster.yml", file), playbook
 
-        def seconds(runs: int, ways: dict[str, Command]) -> dict[str, list[float]]:
-            rivals = {name: partial(commands.run, *way) for name, way in ways.items()}
-            return time_alternately(rivals, 1 if quick else runs)
-
-        values = seconds(_PAIRS, {"converge": command(1), "ping": command(1, ping)})
-        yield Finding("Converge one topology", 1, values, goals={"ping": 1.3})
-
         def cpu_time(work: str, size: int, ours: Command, rival: str, theirs: Command, goal: float) -> Finding:
             rivals = {"ours": partial(commands.run, *ours), rival: partial(commands.run, *theirs)}
             values = time_alternately(rivals, 1 if quick else 5, not quick, cpu_time_of_children)
             return Finding(f"{work}: CPU time", size, values, goals={rival: goal})
-
-        by_name = {"ansible.builtin.import_role": {"name": _CONVERGE}, "vars": {"topology": "chat0"}}
-        module = {"selfheal.cluster.membership": {"topology": "chat0"}}
-        ours, theirs = (
-            command(1, commands.playbook(name, task, "localhost"), {"discover": False})
-            for name, task in (("by_name", by_name), ("module", module))
-        )
-        yield cpu_time("Converge with the role, by name", 1, ours, "the module", theirs, 1.25)
 
         count = 2 if quick else 10
         role = commands.playbook("role", {"ansible.builtin.import_role": {"name": _CONVERGE}}, "topologies")
@@ -68,14 +52,17 @@ def findings(quick: bool) -> Iterator[Finding]:
         yield cpu_time("Roll through a cluster", len(nodes), rolling, _SERIAL, command(len(nodes), serial), 3.4)
 
         count = 2 if quick else 100
-        values = seconds(_PAIRS, {"converge": command(count), _DEBUG: command(count, debug)})
+        ways = {"converge": command(count), _DEBUG: command(count, debug)}
+        values = time_alternately(
+            {name: partial(commands.run, *way) for name, way in ways.items()}, 1 if quick else _PAIRS
+        )
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.4})
 
         ways = {"converge": command(10 * count, options={}), _TENTH: command(count, options={})}
-        yield from _large_fleet(commands, 10 * count, ways)
+        yield from _large_fleet(commands, 10 * count, ways, command(10 * count, debug))
 
 
-def _large_fleet(commands: Commands, size: int, ways: dict[str, Command]) -> Iterator[Finding]:
+def _large_fleet(commands: Commands, size: int, ways: dict[str, Command], debug: Command) -> Iterator[Finding]:
     """Give each fleet its own states, because a small one beside the states of a large one would cost more."""
     runs = {
         name: partial(commands.run, *way, SELFHEAL_CLUSTER_MEMORY=str(commands.home / f"states{number}"))
@@ -84,6 +71,7 @@ def _large_fleet(commands: Commands, size: int, ways: dict[str, Command]) -> Ite
     for run in ("first", "second"):
         values = time_alternately(runs, 1, False, cpu_time_of_children)
         yield Finding(f"Converge a large fleet: CPU time of the {run} run", size, values, goals={_TENTH: 10})
-    yield Finding("Converge a large fleet", size, time_alternately(runs, 1, False), goals={_TENTH: 12.3})
+    values = time_alternately({**runs, _DEBUG: partial(commands.run, *debug)}, 1, False)
+    yield Finding("Converge a large fleet", size, values, goals={_TENTH: 12.3})
     peaks = {name: [commands.peak(*way)] for name, way in ways.items()}
     yield Finding("Converge a large fleet: peak memory", size, peaks, unit="MB", goals={_TENTH: 10})

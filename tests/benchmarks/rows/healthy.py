@@ -19,7 +19,7 @@ _WORK = "Converge a healthy cluster"
 _AS_A_MODULE = f"{_WORK}, as a module"
 """The variant that runs as a separate module process, as with ``become`` or on another host."""
 _KEYWORDS: dict[str, Mapping[str, Any]] = {_WORK: {}, _AS_A_MODULE: AS_MODULE}
-_GOALS = {(_WORK, 20): 1.2, (_AS_A_MODULE, 20): None, (_WORK, 200): 1.45}
+_GOALS = {(_AS_A_MODULE, 20): None, (_WORK, 200): 1.45}
 _PAIRS_FOR_A_GOAL = 41
 """Single runs differ by more than the goals allow, so the median needs many pairs."""
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Benchmarks startup costs: ``status`` on one topology, and an inventory of many topologies without discovery."""
+"""Benchmarks the startup cost of an inventory of many topologies without discovery."""
 
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 
 from tests.benchmarks.commands import Commands, static
 from tests.benchmarks.findings import Finding, time_alternately
-from tests.harness.erlang.beam import beams, join
+from tests.harness.erlang.beam import beams
 
 _SAME = "the same hosts in static YAML"
 _PLAIN = "as many hosts without a variable"
@@ -29,7 +29,6 @@ class InventoryModule(BaseInventoryPlugin):
 def findings(quick: bool) -> Iterator[Finding]:
     runs = 1 if quick else 9
     with TemporaryDirectory() as directory, beams(5) as nodes:
-        join(nodes)
         commands = Commands(Path(directory))
 
         def topologies(count: int) -> Path:
@@ -37,13 +36,6 @@ def findings(quick: bool) -> Iterator[Finding]:
             file = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": each}
             return commands.write(f"of{count}.cluster.yml", file)
 
-        play = partial(commands.run, "ansible-playbook", "-i")
-        ping = commands.playbook("ping", {"ansible.builtin.ping": {}})
-        ways = {
-            "selfheal.cluster.status": partial(play, topologies(1), "selfheal.cluster.status"),
-            "ping": partial(play, commands.inventory("one"), ping),
-        }
-        yield Finding("Read one topology", 1, time_alternately(ways, runs))
         count = 100 if quick else 1000
         ours = topologies(count)
         sources = {
