@@ -39,6 +39,20 @@ attributes:
     support: full
 """
 
+    INTERNAL = r"""
+attributes:
+  check_mode:
+    description: Predicts its changes, and makes none.
+    support: full
+  diff_mode:
+    description: Shows what has changed, or would change.
+    support: none
+  platform:
+    description: Platforms that the module runs on.
+    support: full
+    platforms: posix
+"""
+
     READ_ONLY = r"""
 attributes:
   check_mode:

@@ -64,7 +64,8 @@ def membership_plan(
             check_protect_patterns(checked_policy.protect)
             check_scope_patterns(checked_policy.scope)
         refuse_unused(find_unused_in_policy(vars(checked_policy), "the filter membership_plan", DriverOptions()))
-        discovery = _reject_failed_discovery(discovery)
+        if discovery.status == FAILED:
+            raise ValueError(f"cannot plan from a failed discovery: {'; '.join(discovery.reasons)}")
         observation = _build_observation(
             _parse_names_by_member("views", views),
             _parse_names_by_member("down", down),
@@ -83,12 +84,6 @@ def membership_plan(
     except (PluginError, ValueError) as error:
         problem = str(error)
     raise AnsibleFilterError(f"selfheal.cluster.membership_plan: {problem}")
-
-
-def _reject_failed_discovery(discovery: Discovery) -> Discovery:
-    if discovery.status == FAILED:
-        raise ValueError(f"cannot plan from a failed discovery: {'; '.join(discovery.reasons)}")
-    return discovery
 
 
 def _build_observation(

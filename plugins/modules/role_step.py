@@ -46,17 +46,11 @@ options:
     description: For V(start). Whether to print the outcome.
     type: bool
     default: true
+extends_documentation_fragment:
+  - selfheal.cluster.attributes.internal
 attributes:
-  check_mode:
-    description: Can run in check mode and return changed status prediction without modifying target.
-    support: full
   diff_mode:
-    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
     support: full
-  platform:
-    description: Platforms that the module runs on.
-    support: full
-    platforms: posix
 """
 
 EXAMPLES = r"""

@@ -22,17 +22,8 @@ options:
     type: str
     choices: [plan, advance, start, finish, recover, stop]
     required: true
-attributes:
-  check_mode:
-    description: Can run in check mode and return changed status prediction without modifying target.
-    support: full
-  diff_mode:
-    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
-    support: none
-  platform:
-    description: Platforms that the module runs on.
-    support: full
-    platforms: posix
+extends_documentation_fragment:
+  - selfheal.cluster.attributes.internal
 """
 
 EXAMPLES = r"""

@@ -24,17 +24,8 @@ options:
     description: The results of earlier tasks that the step needs.
     type: dict
     default: {}
-attributes:
-  check_mode:
-    description: Can run in check mode and return changed status prediction without modifying target.
-    support: full
-  diff_mode:
-    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
-    support: none
-  platform:
-    description: Platforms that the module runs on.
-    support: full
-    platforms: posix
+extends_documentation_fragment:
+  - selfheal.cluster.attributes.internal
 """
 
 EXAMPLES = r"""

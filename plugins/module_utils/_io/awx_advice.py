@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
+from .._model.aliases import map_strings
 from .awx_job import AwxJob, format_variables
 
 _ADVICE = re.compile(
@@ -27,13 +28,7 @@ def adapt_advice(value: Any, job: AwxJob | None) -> Any:
     """In an AWX job, return a copy of a result whose messages say how to pass the variables that they advise."""
     if not job:
         return value
-    if isinstance(value, str):
-        return _ADVICE.sub(partial(_reword, job), value) if " " in value else value
-    if isinstance(value, Mapping):
-        return {key: adapt_advice(item, job) for key, item in value.items()}
-    if isinstance(value, list | tuple):
-        return [adapt_advice(item, job) for item in value]
-    return value
+    return map_strings(value, lambda text: _ADVICE.sub(partial(_reword, job), text) if " " in text else text)
 
 
 def _reword(job: AwxJob, found: re.Match[str]) -> str:

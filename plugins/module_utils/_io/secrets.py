@@ -8,11 +8,12 @@ the collection writes.
 """
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from typing import Any
 
 from ansible.module_utils.secrets import mask_secrets
 
+from .._model.aliases import map_strings
 from .._model.errors import OptionError
 
 MASK = "********"
@@ -30,20 +31,14 @@ def mask(value: Any, secrets: Collection[str]) -> Any:
     tracks every value of an encrypted file, such as the user name ``rabbit``, and hooks need the node ``rabbit@mq1``.
     """
     texts = {text for secret in secrets if secret for text in secret_variants(secret)}
-    # Longest first, because one secret may contain another.
-    return _mask_recursively(value, sorted(texts, key=len, reverse=True))
+    longest_first = sorted(texts, key=len, reverse=True)  # one secret may contain another
 
+    def mask_text(text: str) -> str:
+        for secret in longest_first:
+            text = text.replace(secret, MASK)
+        return mask_tracked_secrets(text) if " " in text else text
 
-def _mask_recursively(value: Any, secrets: Collection[str]) -> Any:
-    if isinstance(value, str):
-        for secret in secrets:
-            value = value.replace(secret, MASK)
-        return mask_tracked_secrets(value) if " " in value else value
-    if isinstance(value, Mapping):
-        return {key: _mask_recursively(item, secrets) for key, item in value.items()}
-    if isinstance(value, (list, tuple)):
-        return [_mask_recursively(item, secrets) for item in value]
-    return value
+    return map_strings(value, mask_text)
 
 
 def read_secret_file(option: str, path: str, max_bytes: int) -> bytes:

@@ -17,27 +17,24 @@ class ThreadSafeResource(Protocol):
     def close(self) -> None: ...
 
 
-class _SharedInstances:
-    shared: dict[type, Any] | None = None
-
-
-_registry = _SharedInstances()
+_instances: dict[type, Any] | None = None
 
 
 @contextmanager
 def share_instances() -> Generator[None]:
     """Enable :func:`get_shared_instance` for all threads within a ``with`` block, then close the shared objects."""
-    instances = _registry.shared = {}
+    global _instances
+    instances = _instances = {}
     try:
         yield
     finally:
-        _registry.shared = None
+        _instances = None
         for instance in list(instances.values()):
             instance.close()
 
 
 def get_shared_instance[T: ThreadSafeResource](kind: type[T]) -> T | None:
     """Return the shared instance of a class, or None outside :func:`share_instances`."""
-    instances = _registry.shared
+    instances = _instances
     # setdefault is atomic, so concurrent threads get the same instance.
     return None if instances is None else instances.setdefault(kind, kind())

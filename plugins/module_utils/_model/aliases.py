@@ -4,7 +4,7 @@
 """Collects the names and addresses that a source gives for a node, and finds the member that they may describe."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from .addresses import shorten_host
@@ -42,6 +42,15 @@ def nested_strings(value: Any) -> Iterator[str]:
             yield value
         elif isinstance(value, (list, tuple, Mapping)):
             pending.extend(value.values() if isinstance(value, Mapping) else value)
+
+
+def map_strings(value: Any, change: Callable[[str], str]) -> Any:
+    """Return a copy of a value with each string changed, at any depth. The keys of dictionaries stay as they are."""
+    if isinstance(value, str):
+        return change(value)
+    if isinstance(value, Mapping):
+        return {key: map_strings(item, change) for key, item in value.items()}
+    return [map_strings(item, change) for item in value] if isinstance(value, (list, tuple)) else value
 
 
 class AliasIndex:

@@ -94,58 +94,26 @@ def _check_single_name(option: str, text: str) -> None:
 
 _DNS_NAME = Option(required=True, check=_check_single_name)
 
-DNS = StrategyOptions(
-    {
-        "query": _DNS_NAME,
-        **BASENAME_OPTIONS,
-        "node_host": Option(check=partial(_check_dns_node_host, ADDRESS_FIELDS)),
-        "types": _ADDRESS_TYPES,
-        **_RESOLVER_OPTIONS,
-    },
-    source=("query", "node_basename"),
-    samples=True,
-    has_ttl=True,
-    advise_on_host=partial(_advise_on_dns_host, ADDRESS_FIELDS),
-)
 
-DNS_SRV = StrategyOptions(
-    {
-        "query": _DNS_NAME,
-        **BASENAME_OPTIONS,
-        "node_host": Option(check=partial(_check_dns_node_host, SRV_FIELDS)),
-        **_RESOLVER_OPTIONS,
-    },
-    source=("query", "node_basename"),
-    samples=True,
-    has_ttl=True,
-    advise_on_host=partial(_advise_on_dns_host, SRV_FIELDS),
-)
+def _dns_options(name: dict[str, Option], fields: Collection[str], samples: bool, **more: Option) -> StrategyOptions:
+    """Declare a DNS strategy. ``name`` has the options that form the queried name, ``fields`` the placeholders."""
+    node_host = Option(check=partial(_check_dns_node_host, fields))
+    return StrategyOptions(
+        {**name, **BASENAME_OPTIONS, "node_host": node_host, **more, **_RESOLVER_OPTIONS},
+        source=(*name, "node_basename"),
+        samples=samples,
+        has_ttl=True,
+        advise_on_host=partial(_advise_on_dns_host, fields),
+    )
 
-KUBERNETES_DNS = StrategyOptions(
-    {
-        "service": _DNS_NAME,
-        **BASENAME_OPTIONS,
-        "node_host": Option(check=partial(_check_dns_node_host, ADDRESS_FIELDS)),
-        "types": _ADDRESS_TYPES,
-        **_RESOLVER_OPTIONS,
-    },
-    source=("service", "node_basename"),
-    has_ttl=True,
-    advise_on_host=partial(_advise_on_dns_host, ADDRESS_FIELDS),
-)
 
-KUBERNETES_DNS_SRV = StrategyOptions(
-    {
-        "service": _DNS_NAME,
-        "namespace": Option(required=True),
-        "cluster_domain": Option(default="cluster.local"),
-        **BASENAME_OPTIONS,
-        "node_host": Option(check=partial(_check_dns_node_host, SERVICE_SRV_FIELDS)),
-        **_RESOLVER_OPTIONS,
-    },
-    source=("service", "namespace", "cluster_domain", "node_basename"),
-    has_ttl=True,
-    advise_on_host=partial(_advise_on_dns_host, SERVICE_SRV_FIELDS),
+DNS = _dns_options({"query": _DNS_NAME}, ADDRESS_FIELDS, samples=True, types=_ADDRESS_TYPES)
+DNS_SRV = _dns_options({"query": _DNS_NAME}, SRV_FIELDS, samples=True)
+KUBERNETES_DNS = _dns_options({"service": _DNS_NAME}, ADDRESS_FIELDS, samples=False, types=_ADDRESS_TYPES)
+KUBERNETES_DNS_SRV = _dns_options(
+    {"service": _DNS_NAME, "namespace": Option(required=True), "cluster_domain": Option(default="cluster.local")},
+    SERVICE_SRV_FIELDS,
+    samples=False,
 )
 
 

@@ -83,7 +83,7 @@ def _create_watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatc
     sources = (
         read_inventory_sources(options["inventory"])
         if options["inventory"]
-        else _parse_inline_topologies(options["topologies"])
+        else [parse_topology_source(name, one) for name, one in options["topologies"].items()]
     )
     return [TopologyWatcher(source, _parse_timing(source, options), queue) for source in sources]
 
@@ -105,10 +105,6 @@ def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
         raise PluginError(str(error)) from None
     options["inventory"] = [os.path.expanduser(os.path.expandvars(path.strip())) for path in options["inventory"] or ()]
     return options
-
-
-def _parse_inline_topologies(topologies: Mapping[str, Any]) -> list[Source]:
-    return [parse_topology_source(name, options) for name, options in topologies.items()]
 
 
 def _parse_timing(source: Source, options: Mapping[str, Any]) -> EventTiming:

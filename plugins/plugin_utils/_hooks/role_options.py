@@ -16,13 +16,13 @@ from ...module_utils._config.values import parse_duration, total_loop_duration_s
 from ...module_utils._model.errors import OptionError
 from ...module_utils._reconcile.event_delivery import DEFAULT_TIMEOUT
 from ...module_utils._state.places.location import turns_state_off
+from .._inventory.cluster_file import TASK_FILE_OPTIONS
 from .._report.trial import TRIAL_VARIABLE
 from .located_events import HOOKS
 lazy from .hook import Hook
 
-_DRIVER_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 _DRIVER_OPTIONS = ("driver", "driver_config", "connect", "disconnect", "list_nodes")
-_TASK_FILE_OPTIONS = "list_nodes_tasks, connect_tasks and disconnect_tasks"
+_TASK_FILES = "list_nodes_tasks, connect_tasks and disconnect_tasks"
 _START_TIMEOUT, _MAX_ROUNDS = 30, 5
 
 
@@ -35,10 +35,10 @@ class RoleOptions:
     def __init__(self, variables: Mapping[str, Any], resolve: Callable[[str], Any]) -> None:
         self._variables = variables
         self._resolve = resolve
-        named = ((option, self._option_value(option)) for option in ("on_event", *HOOKS.values(), *_DRIVER_TASKS))
+        named = ((option, self._option_value(option)) for option in ("on_event", *HOOKS.values(), *TASK_FILE_OPTIONS))
         self._files = {option: file for option, file in named if file}
-        self.has_task_files = any(option in self._files for option in _DRIVER_TASKS)
-        self.has_hooks = not self._files.keys() <= {*_DRIVER_TASKS}
+        self.has_task_files = any(option in self._files for option in TASK_FILE_OPTIONS)
+        self.has_hooks = not self._files.keys() <= {*TASK_FILE_OPTIONS}
         self.waits = self._option_value("wait_timeout") is not None
         self.loops = total_loop_duration_seconds(self._option_value("duration")) > 0
 
@@ -97,20 +97,20 @@ class RoleOptions:
     def _option_conflicts(self) -> Iterator[str]:
         if not self.has_task_files:
             if "topology_facts" in self._variables:
-                yield f"facts: applies only with {_TASK_FILE_OPTIONS}, not with a driver"
+                yield f"facts: applies only with {_TASK_FILES}, not with a driver"
             return
-        task_options = [option for option in _DRIVER_TASKS if option in self._files]
-        if missing := [option for option in _DRIVER_TASKS if option not in task_options]:
+        task_options = [option for option in TASK_FILE_OPTIONS if option in self._files]
+        if missing := [option for option in TASK_FILE_OPTIONS if option not in task_options]:
             yield f"{' and '.join(missing)}: is required together with {' and '.join(task_options)}"
         if driver_options := [option for option in _DRIVER_OPTIONS if f"topology_{option}" in self._variables]:
-            yield f"{', '.join(driver_options)}: cannot be combined with {_TASK_FILE_OPTIONS}, which replace the driver"
+            yield f"{', '.join(driver_options)}: cannot be combined with {_TASK_FILES}, which replace the driver"
         if "topology_events_file" in self._variables:
-            yield f"events_file: cannot be combined with {_TASK_FILE_OPTIONS}, which cannot run as a loop"
+            yield f"events_file: cannot be combined with {_TASK_FILES}, which cannot run as a loop"
         if self.waits:
-            yield f"wait_timeout: cannot be combined with {_TASK_FILE_OPTIONS}"
+            yield f"wait_timeout: cannot be combined with {_TASK_FILES}"
         if "topology_lock_timeout" in self._variables:
             yield (
-                f"lock_timeout: cannot be combined with {_TASK_FILE_OPTIONS}. A run with task files does not wait"
+                f"lock_timeout: cannot be combined with {_TASK_FILES}. A run with task files does not wait"
                 " for the lock, and ends without changes if another run holds it"
             )
 
@@ -142,7 +142,7 @@ class RoleOptions:
             return
         advice = "Remove duration and run the playbook periodically, for example with selfheal.cluster.schedule"
         if self.has_task_files:
-            yield f"duration: cannot be combined with {_TASK_FILE_OPTIONS}. {advice}"
+            yield f"duration: cannot be combined with {_TASK_FILES}. {advice}"
         if "on_awaiting_start" in self._files:
             yield f"on_awaiting_start: cannot be combined with duration. {advice}"
         if needs_fork:

@@ -54,7 +54,7 @@ _ROLE_OPTIONS: dict[str, dict[str, Any]] = {
     "start_timeout": {"type": "str"},
     "watch": {"type": "str"},
 }
-_TASK_FILE_OPTIONS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
+TASK_FILE_OPTIONS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 TOPOLOGY_KEYS: dict[str, dict[str, Any]] = {
     **{key: option for key, option in TOPOLOGY_SPEC.items() if key != "topology"},
     **_ROLE_OPTIONS,
@@ -155,7 +155,7 @@ def _find_unknown_keys(options: Mapping[str, Any]) -> dict[str, str]:
         (f"{prefix}config", one.get("config"), one.get("strategy"), strategies)
         for prefix, one in written_sources(options).items()
     ]
-    if not any(options.get(key) for key in _TASK_FILE_OPTIONS):
+    if not any(options.get(key) for key in TASK_FILE_OPTIONS):
         sections.append(
             ("driver_config", options.get("driver_config"), options.get("driver") or DEFAULT_DRIVER, drivers)
         )
@@ -184,7 +184,7 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
         parse_watch_option(known["watch"])
     fail_on = known.get("fail_on") or ()
     parse_fail_on([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
-    if any(options.get(key) for key in _TASK_FILE_OPTIONS):
+    if any(options.get(key) for key in TASK_FILE_OPTIONS):
         check_driver_supports_options("task files", tasks.OPTIONS, known)
     elif any(options.get(key) for key in _DRIVER_OPTIONS):
         _check_driver(options, known)
@@ -265,6 +265,10 @@ def host_vars(
     path = os.path.abspath(path)
     variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(path), "topology_file": path}
     return {**variables, **{f"topology_{key}": value for key, value in set_options.items()}}
+
+
+def is_topology_host(host: Any) -> bool:
+    return bool(host) and any(group.name == TOPOLOGIES for group in host.get_groups())
 
 
 def host_name(topology: str, node: str) -> str:

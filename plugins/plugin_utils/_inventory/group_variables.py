@@ -31,7 +31,7 @@ from ...module_utils._model.suggestions import did_you_mean
 from ...module_utils._private_api import hide_messages
 from ...module_utils._strategies.common.programs import NESTED_PROBLEM
 from ...module_utils._strategies.inventory.settings import NO_SOURCE_FILE
-from .cluster_file import TOPOLOGIES
+from .cluster_file import is_topology_host
 from .controller_paths import with_controller_paths
 from .machines import discovered_node_name
 from .other_inventories import IS_READING_GROUPS, list_directories, list_files
@@ -104,8 +104,9 @@ def read_group_variables(loader: DataLoader, sources: tuple[str, ...], directory
     ):
         inventory = _parse_sources(loader, sources, directory)  # Ansible does not record which source has a group
     paths = {"inventory_dir": inventory.directories.get(group, directory), "ansible_search_path": [directory]}
-    machines = {name for name, one in inventory.manager.hosts.items() if _is_machine(one)}
-    members = {name: [one for one in hosts if one in machines] for name, hosts in values["groups"].items()}
+    hosts = inventory.manager.hosts.values()
+    machines = {one.name for one in hosts if not (discovered_node_name(one.vars) or is_topology_host(one))}
+    members = {name: [one for one in names if one in machines] for name, names in values["groups"].items()}
     return GroupVariables({**values, **paths, "groups": members}, names, inventory.loader)
 
 
@@ -132,10 +133,6 @@ def _copy_run_inventory(loader: DataLoader, sources: tuple[str, ...], directory:
     manager.hosts.update(parsed.hosts)
     places = list_directories(one for one in sources if not is_cluster_file(one))
     return _Inventory(manager, loader, dict.fromkeys(parsed.groups, places[0]) if places else {})
-
-
-def _is_machine(host: Host) -> bool:
-    return not (discovered_node_name(host.vars) or any(group.name == TOPOLOGIES for group in host.get_groups()))
 
 
 def _create_manager(loader: DataLoader, sources: Sequence[str], directory: str) -> tuple[InventoryManager, DataLoader]:

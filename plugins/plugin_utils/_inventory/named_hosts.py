@@ -11,14 +11,13 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.inventory.helpers import sort_groups
-from ansible.inventory.host import Host
 from ansible.template import Templar
 from ansible.utils.display import Display
 
 from ...module_utils._model.addresses import canonical_ip
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.nodes import Node
-from .cluster_file import RESERVED_NAMES, TOPOLOGIES
+from .cluster_file import RESERVED_NAMES, is_topology_host
 from .machines import MAX_LOOKUPS, NAMED_VARIABLE, describe_machine, discovered_node_name
 from .other_inventories import OtherInventories
 lazy from ...module_utils._model.machines import Identity, source_names  # most cluster files have no machines
@@ -97,13 +96,9 @@ class NamedHosts:
         for name in self._others.list_host_names() if self._others.files else ():
             own = {key: one for key, one in self.list_own_variables(name).items() if not _calls_lookup(one)}
             hosts = self._others.find_hosts(name)
-            if not (discovered_node_name(own) or any(map(_is_topology, hosts))):
+            if not (discovered_node_name(own) or any(map(is_topology_host, hosts))):
                 machines[name] = describe_machine(name, {**own, **hosts[0].get_magic_vars()}, self._templar)
         return machines
-
-
-def _is_topology(host: Host) -> bool:
-    return any(group.name == TOPOLOGIES for group in host.get_groups())
 
 
 def _calls_lookup(value: Any) -> bool:

@@ -20,6 +20,7 @@ from .cluster_file import (
     TOPOLOGIES,
     definition_group_name,
     invalid_topology_vars,
+    is_topology_host,
 )
 from .other_inventories import OtherInventories, has_any_text
 from .playbooks import needs_topology_hosts
@@ -84,7 +85,7 @@ class Placement:
     def _describe_name_clash(self, name: str) -> str:
         """Return why a host of this name would get mixed up with the user's machines, or nothing."""
         host, group = self._inventory.hosts.get(name), self._inventory.groups.get(name)
-        if host and all(one.name != TOPOLOGIES for one in host.get_groups()):
+        if host and not is_topology_host(host):
             return (
                 f"topology {name!r}: another inventory has a host with the same name. Rename the host or the "
                 f"topology. If the host is meant to represent this topology, add it to the group {TOPOLOGIES!r}."

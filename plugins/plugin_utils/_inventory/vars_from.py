@@ -20,6 +20,7 @@ from ansible.vars.hostvars import HostVarsVars
 
 from ...module_utils._config.sources import SOURCE_KEYS
 from ...module_utils._config.values import split_list_items
+from ...module_utils._model.aliases import nested_strings
 from ...module_utils._model.suggestions import did_you_mean
 from ...module_utils._strategies.common.programs import resolve_config_path
 from .cluster_file import TOPOLOGY_KEYS, VARS_FROM
@@ -141,7 +142,8 @@ class TopologyTemplates:
     def evaluate(self, value: Any) -> Any:
         """Evaluate the templates in a value, and only those variables of the group that they use."""
         name = self._options.get(VARS_FROM)
-        if name is None or not self._has_template(value):
+        # Within a lookup, Ansible's own check for templates does not search containers.
+        if name is None or not any(map(self._templar.is_possibly_template, nested_strings(value))):
             return self._templar.template(value)
         group = self._read_group()
         own = self._templar.available_variables
@@ -174,12 +176,6 @@ class TopologyTemplates:
             raise
         except PluginError as error:
             raise PluginError(str(error), error.option or VARS_FROM) from None
-
-    def _has_template(self, value: Any) -> bool:
-        """Whether a value contains a template. Within a lookup, Ansible's own check does not search containers."""
-        if isinstance(value, (Mapping, list)):
-            return any(map(self._has_template, value.values() if isinstance(value, Mapping) else value))
-        return self._templar.is_possibly_template(value)
 
     def _find_sources(self) -> tuple[str, ...]:
         """Return the inventory sources that define the group."""

@@ -163,8 +163,6 @@ def _adjust_active_run_count(change: int) -> None:
 
 
 def _has_children() -> bool:
-    if sys.platform == "darwin":
-        return True  # macOS has no os.waitid
     try:
         os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
     except ChildProcessError:

@@ -16,7 +16,7 @@ from ansible.vars.manager import VariableManager
 
 from ...module_utils._io.run_context import BY_HAND, RunContext, read_run_context
 from ...module_utils._private_api import hide_messages, managers_of
-from .._inventory.cluster_file import TOPOLOGIES
+from .._inventory.cluster_file import is_topology_host
 
 ROLE = "selfheal.cluster.converge"
 _REFERENCE = "{{ lookup('selfheal.cluster.topology_value', variable='%s') }}"
@@ -87,10 +87,6 @@ class Caller:
         if "hostvars" in self.variables:
             return managers_of(self.variables["hostvars"])
         return _read_inventory(self.loader, self.sources)
-
-
-def is_topology_host(host: Any) -> bool:
-    return bool(host) and any(group.name == TOPOLOGIES for group in host.get_groups())
 
 
 def is_same(one: Any, other: Any) -> bool:

@@ -15,6 +15,7 @@ from ansible.errors import AnsibleError
 from ansible.template import Templar
 
 from ...module_utils._config.sources import written_sources
+from ...module_utils._model.aliases import nested_strings
 from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.source_options import TopologyError
 from .caller import Caller, Kind
@@ -115,12 +116,9 @@ def _is_selecting(name: str, options: Mapping[str, Any], directory: str) -> bool
 
 def _texts(value: Any, directory: str) -> Iterator[str]:
     """Yield each text in the options of a program, and the content of each script or file that they name."""
-    if isinstance(value, (Mapping, list)):
-        for one in value.values() if isinstance(value, Mapping) else value:
-            yield from _texts(one, directory)
-    elif isinstance(value, str):
-        yield value
-        for path in (Path(directory, word) for word in value.split()):
+    for text in nested_strings(value):
+        yield text
+        for path in (Path(directory, word) for word in text.split()):
             with suppress(OSError, ValueError):
                 if path.is_file() and path.stat().st_size < _MAX_SCRIPT_BYTES:
                     yield path.read_text("utf-8", "replace")

@@ -22,10 +22,11 @@ from .._inventory.cluster_file import (
     MERGED_VARIABLES,
     TOPOLOGIES,
     definition_group_name,
+    is_topology_host,
 )
 from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION
-from .caller import Caller, Kind, is_reference, is_topology_host
+from .caller import Caller, Kind, is_reference
 from .definition import TopologyDefinition
 from .layers import (
     SETTINGS,

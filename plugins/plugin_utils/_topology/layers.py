@@ -22,10 +22,10 @@ from ansible.vars.manager import preprocess_vars
 from ansible.vars.plugins import get_vars_from_path
 
 from ...module_utils._private_api import task_and_parents, variables_set_by_tasks
-from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES
+from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES, is_topology_host
 from .._inventory.other_inventories import has_any_text, list_directories, read_variable_files
 from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY
-from .caller import Caller, is_reference, is_same, is_topology_host
+from .caller import Caller, is_reference, is_same
 
 SETTINGS = TOPOLOGY - {"topology_name", OWN_VARIABLES_OPTION}
 """The variables that configure a topology. The other two may be set anywhere."""

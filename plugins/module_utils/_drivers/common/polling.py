@@ -18,7 +18,7 @@ _PAUSE_PER_PAIR = 0.0002
 _LONGEST_PAUSE = 8.0
 
 
-async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL_SECONDS) -> bool:
+async def poll_until(holds: Callable[[], Awaitable[object]], seconds: float, poll: float = _POLL_SECONDS) -> bool:
     """Poll a condition every ``poll`` seconds, starting now. Return False if it does not hold within ``seconds``."""
     now = asyncio.get_running_loop().time
     deadline = now() + seconds

@@ -119,16 +119,13 @@ class NodeJoiner:
             return await explain_failed_link(self._members, node.name, member.name) or problem
         if problem:
             return problem
-        await poll_until(partial(self._do_both_nodes_respond, node, member), JOIN_TIMEOUT)
+        await poll_until(partial(self._try_read_peer_lists, node, member), JOIN_TIMEOUT)
         if await poll_until(partial(self._do_nodes_list_each_other, node, member), _LISTED_TIMEOUT):
             return None
         return (
             f"the join reported success, but after {_LISTED_TIMEOUT:g} s the node and {member.name} do not list "
             "each other"
         )
-
-    async def _do_both_nodes_respond(self, one: Node, other: Node) -> bool:
-        return bool(await self._try_read_peer_lists(one, other))
 
     async def _do_nodes_list_each_other(self, one: Node, other: Node) -> bool:
         views = await self._try_read_peer_lists(one, other)

@@ -47,7 +47,7 @@ class ExecClusterClient:
         self._ports: dict[str, str] = {}
         self._unreachable: dict[str, Unreachable] = {}
         self._answered: set[str] = set()
-        self._observed: frozenset[str] = frozenset()
+        self.responding_members: frozenset[str] = frozenset()  # in the last observation
         self._possible_aliases: frozenset[str] = frozenset()
 
     async def observe(
@@ -76,7 +76,7 @@ class ExecClusterClient:
         undesired = [name for name in _listed_names(listings) if name not in names and in_scope(name)]
         self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
         listings.update(await self._read_member_lists(undesired[:limit]))
-        self._observed = frozenset(listings)
+        self.responding_members = frozenset(listings)
         relevant = names.union(undesired)
         unreachable = {name: reason for name, reason in self._unreachable.items() if name in relevant}
         return Observation({name: _build_view(name, listing) for name, listing in listings.items()}, unreachable)
@@ -84,11 +84,6 @@ class ExecClusterClient:
     async def read_views(self, names: Iterable[str]) -> dict[str, View]:
         """Query the members, and return the peer list of each member that responds."""
         return {name: _build_view(name, listing) for name, listing in (await self._read_member_lists(names)).items()}
-
-    @property
-    def responding_members(self) -> frozenset[str]:
-        """The members that returned their list of peers in the last observation."""
-        return self._observed
 
     def is_responding(self, name: str) -> bool:
         """Return False if the query for the member's peers failed. An unqueried member counts as responding."""
