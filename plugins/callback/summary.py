@@ -1,17 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A stdout callback that prints only the topology table, debug output, warnings and failures."""
+"""A stdout callback that prints only the report, debug output, warnings and failures."""
 
 DOCUMENTATION = r"""
 name: summary
 type: stdout
-short_description: Print only the topology table, warnings and failures
+short_description: Print only the report, warnings and failures
 version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - For the playbooks of this collection. A successful task prints nothing, except for the topology table and the output
+  - For the playbooks of this collection. A successful task prints nothing, except for the report and the output
     of M(ansible.builtin.debug). Warnings and failures look as they do with P(ansible.builtin.default#callback), and
     each failure is printed once. There is no play recap.
   - With C(-v) the output is the same as with P(ansible.builtin.default#callback).

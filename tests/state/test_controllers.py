@@ -44,7 +44,7 @@ def test_pause_and_approval_by_name_reach_every_controller(controller, memory, t
         def run(playbook, *arguments):
             return controller().playbook(f"selfheal.cluster.{playbook}", "-i", str(file), *arguments)
 
-        status = run("status").ok().output
+        status = run("status", "-v").ok().output
         assert f"State: {memory} (no scheduled run has used it)" in status
         command = shlex.split(re.search(r"now, run: (.*)", status)[1])
         approval = command[-2:]

@@ -111,13 +111,13 @@ def test_tarball_changelog_describes_this_release(tarball: Path, files: set[str]
 def test_installed_playbooks_run_by_their_collection_names(installed: Ansible, nodes: list[Beam]) -> None:
     inventory = write(installed.home, {"chat": static_mesh(nodes)})
     before = installed.playbook("selfheal.cluster.status", "-i", str(inventory)).ok()
-    assert "chat split 1/3 3 0 0 -" in before.text
+    assert "chat: split: 1 of 3 connected" in before.text
     assert installed.playbook("selfheal.cluster.check", "-i", str(inventory)).code == 2
     installed.playbook("selfheal.cluster.converge", "-i", str(inventory)).ok()
     assert is_whole(nodes)
     again = installed.playbook("selfheal.cluster.converge", "-i", str(inventory)).ok()
     assert "changed=0" in again.stdout
-    assert "chat whole 3/3 1 0 0 -" in installed.playbook("selfheal.cluster.status", "-i", str(inventory)).ok().text
+    assert "chat: whole: 3 of 3 connected" in installed.playbook("selfheal.cluster.status", "-i", str(inventory)).ok().text
     installed.playbook("selfheal.cluster.check", "-i", str(inventory)).ok()
 
 

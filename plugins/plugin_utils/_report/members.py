@@ -92,7 +92,7 @@ def _member_cells(member: MemberResult, result: TopologyResult, table: MemberLis
         "Lag": member["lag"],
         "Holds": _describe_held_data(member),
         "May stop": stop and ("yes" if stop["ok"] else f"no: {why}" if why else "no"),
-        "Note": ", ".join(filter(None, (table.display.notices.get(name), has_alias and f"listed as {name}"))),
+        "Note": ", ".join(filter(None, (table.display.notices.get(name), f"listed as {name}" if has_alias else None))),
         **{column.heading: column.cell(member) for column in COLUMNS},
         **table.display.cells.get(name, {}),
     }

@@ -146,6 +146,6 @@ def for_test_network(text: str) -> str:
 
 
 def _stable_lines(text: str) -> list[str]:
-    """Return the lines without what differs between runs: ids, versions, log positions, durations and column widths."""
-    varying = r"\b[0-9a-f]{13,16}\b|(?<![\d.])[34]\.\d+\.\d+\b|\b[\d.]+ s\b|\b[\d.]+ kB( +\d+){3}"
+    """Return the lines without what differs between runs: ids, versions, positions, durations, joins and widths."""
+    varying = r"\b[0-9a-f]{13,16}\b|(?<![\d.])[34]\.\d+\.\d+\b|\b[\d.]+ s\b|\b[\d.]+ kB( +\d+){3}|(?<=; joined ).*"
     return [" ".join(re.sub(varying, "_", line).split()) for line in text.splitlines()]

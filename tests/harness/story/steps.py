@@ -7,6 +7,7 @@ import re
 import time
 from collections.abc import Callable, Sequence
 
+from tests.harness.report.output import read_report
 from tests.harness.ssh_machines import SshMachine
 from tests.harness.story.places import Place
 from tests.harness.story.site import DELEGATED, SECRETS, TIMEOUT, Site, members_on, node_of, restart, running_site
@@ -160,9 +161,8 @@ class _Story:
             code = "_".join(verdict.split()[:-1])
             wait_until(lambda: self._verdicts()[-1:] == [code], TIMEOUT, f"the loop's verdict {code}")
             self._place.output.append(self._place.run())
-        output = " ".join(re.sub(r"\x1b\[[\d;]*m", "", self._place.output[-1]).split())
-        is_brief = output == f"chatroom: {verdict.rpartition(' ')[0]}"  # a scheduled run without news
-        assert is_brief or re.search(rf"\bchatroom {verdict} ", output), output
+        report = read_report(self._place.output[-1], "chatroom")
+        assert f"{report.verdict} {report.nodes}" == verdict, self._place.output[-1]
 
     def _verdicts(self) -> list[str]:
         return [one["after"] for one in self._receiver.events if one["event"] == "verdict_changed"]

@@ -15,6 +15,7 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from jinja2 import StrictUndefined
 from jinja2.sandbox import SandboxedEnvironment
 
+from tests.harness.report.output import read_report
 from tests.harness.ansible.bundle import with_bundle
 from tests.harness.ansible.command import Ansible
 from tests.harness.awx.api import TOKEN, Awx
@@ -81,8 +82,8 @@ def _schedule(directory: Path, controller: Awx, options: Mapping[str, Any]) -> A
 def _check(job: Job, topology: str, changed: bool) -> None:
     assert job.status == "successful", job.output
     assert set(job.changed) == ({topology} if changed else set()), job.output
-    row = f"{topology} whole 2/2 1 0 0 {'connected 1' if changed else '-'}"
-    assert row in " ".join(job.output.split()), job.output
+    report = read_report(job.output, topology)
+    assert (report.verdict, report.nodes, report.note.startswith("joined ")) == ("whole", "2/2", changed), job.output
     stats = job.stats["artifact_data"]["selfheal_cluster"][topology]
     assert (stats["verdict"], len(stats["connected"])) == ("whole", int(changed))
     assert changed or job.rows <= 15, job.output

@@ -21,6 +21,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.docs.reference import FILES, PLUGINS, documentation, examples_as_playbook, result_keys, return_values
@@ -159,7 +160,7 @@ def test_examples_run_as_printed(tmp_path: Path) -> None:
             if "vars_from" in text:
                 (tmp_path / "inventory").write_text(f"[web]\nweb1\n[web:vars]\nchat_cookie={COOKIE}\n")
                 shown = ansible.playbook("selfheal.cluster.status", "-i", "inventory", "-i", "app.cluster.yml").ok()
-                assert "DNS chat.example.net): whole" in shown.text
+                assert read_report(shown.stdout, "chat").verdict == "whole"
                 continue
             listed = ansible.inventory(tmp_path / "app.cluster.yml", ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED="true")
             (topology,) = yaml.safe_load(text)["topologies"]

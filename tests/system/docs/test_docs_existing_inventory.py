@@ -102,7 +102,7 @@ def test_page_leads_from_status_to_a_scheduled_replacement(site: tuple[Reader, l
     _fail(second, first, fourth)
     reader.run("echo '    policy: {absent_for: 0}' >>prod.cluster.yml")
     reader.follow_to_command()  # the new inventory
-    assert "kv: promoted etcd5" in reader.follow_to_command()
+    assert "; promoted etcd5" in reader.follow_to_command()
     _assert_holds_the_data(fifth, ["etcd1", "etcd4", "etcd5"])
     # Only root could create the schedule's own temporary directory on the user's hosts.
     assert fifth.host.run("find", "/var/lib", "-name", "selfheal") == ""

@@ -166,7 +166,7 @@ def _follow_stages(reader: Reader, controller: Machine, hosts: Sequence[SshMachi
 
 @pytest.mark.long
 @pytest.mark.runs(
-    "start_application.rst", "ini", "app.cluster.yml", "yml selfheal.cluster.converge", "TOPOLOGY", "inventories/"
+    "start_application.rst", "ini", "app.cluster.yml", "yml selfheal.cluster.converge", "3 of 3", "inventories/"
 )
 def test_application_page_connects_the_nodes_and_heals_each_stage(
     without_systemd: tuple[Machine, Routed], tmp_path: Path
@@ -242,7 +242,7 @@ def _rabbitmq_page(controller: Booted | Machine, net: Routed, home: Path) -> Gen
 
 
 @pytest.mark.long
-@pytest.mark.runs("start_rabbitmq.rst", "ini", "queue.cluster.yml", "selfheal.cluster.status", "0  -")
+@pytest.mark.runs("start_rabbitmq.rst", "ini", "queue.cluster.yml", "selfheal.cluster.status", "3 of 3 connected\n")
 def test_rabbitmq_page_shows_the_cluster(without_systemd: tuple[Machine, Routed], tmp_path: Path) -> None:
     with _rabbitmq_page(*without_systemd, tmp_path) as (_reader, hosts), amqp.client(hosts[2].address) as client:
         assert client.take("orders") == b"kept"

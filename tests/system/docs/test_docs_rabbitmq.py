@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.docs.code_blocks import files, guide
@@ -17,7 +18,7 @@ from tests.harness.erlang.rabbitmq import rabbits
 
 
 @pytest.mark.long
-@pytest.mark.runs("rabbitmq.rst", "queue.cluster.yml", "shell", "TOPOLOGY")
+@pytest.mark.runs("rabbitmq.rst", "queue.cluster.yml", "shell", "bus: whole")
 def test_fresh_nodes_become_one_cluster_with_the_command_in_the_guide(ansible: Ansible, tmp_path: Path) -> None:
     shown = yaml.safe_load(files(guide("rabbitmq"))["queue.cluster.yml"])
     (command,) = [shlex.split(block.text) for block in guide("rabbitmq") if block.language == "shell"]
@@ -33,5 +34,6 @@ def test_fresh_nodes_become_one_cluster_with_the_command_in_the_guide(ansible: A
         file.write_text(yaml.safe_dump(shown))
         run = ansible.playbook(*[str(file) if word == file.name else word for word in command[1:]]).ok()
         table = next(block.text for block in guide("rabbitmq") if block.language == "text")
-        assert " ".join(table.split()) in " ".join(run.stdout.split())
+        assert read_report(run.stdout, "bus")[:3] == read_report(table, "bus")[:3]
+        assert read_report(run.stdout, "bus").note.startswith("joined ")
         assert all(node.members() == {one.name for one in nodes} for node in nodes)

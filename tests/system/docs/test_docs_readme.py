@@ -66,8 +66,8 @@ def test_commands_list_and_heal_the_nodes_and_name_the_cause(tmp_path: Path, str
         for number, node in enumerate(nodes, 1):
             printed = re.sub(rf"{re.escape(node.address)}\b", f"10.0.0.{number}", printed)
         shown = _block("cookie rejected")
-        shown = shown if strategy == "dns" else shown[shown.index("TOPOLOGY") :]
-        assert " ".join(shown.split()) in printed
+        assert re.search(r"chat: not whole: 2 of 3 connected; \S+ has the wrong cookie", printed), printed
+        assert strategy != "dns" or " ".join(shown.split()) in printed
         assert is_whole(nodes[:2])
 
 

@@ -21,7 +21,7 @@ def _stable_words(output: str) -> str:
 
 
 @pytest.mark.long
-@pytest.mark.runs("redis_cluster.rst", "cache.cluster.yml", "shell", "(Redis Cluster, ", "TOPOLOGY")
+@pytest.mark.runs("redis_cluster.rst", "cache.cluster.yml", "shell", "sessions: whole")
 def test_guide_creates_repairs_and_resizes_a_cluster(ansible: Ansible, tmp_path: Path) -> None:
     blocks = guide("redis_cluster")
     inventory = yaml.safe_load(files(blocks)["cache.cluster.yml"])

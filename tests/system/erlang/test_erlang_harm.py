@@ -196,7 +196,7 @@ def test_connect_that_costs_links_fails_the_run_and_is_held_until_it_is_cleared(
 
     mesh[2].eval(f"erlang:set_cookie('{new.name}', erlang:get_cookie())")
     clearing = (*inventory, "-e", "converge_clear_holds=true")
-    assert "would connect" in ansible.playbook("selfheal.cluster.converge", *clearing, "--check").ok().text
+    assert "would join" in ansible.playbook("selfheal.cluster.converge", *clearing, "--check").ok().text
     assert f"refused to connect {new.name}: held" in ansible.playbook("selfheal.cluster.converge", *inventory).ok().text
     assert (new.ups(), lost_links(mesh)) == ([], {})
 

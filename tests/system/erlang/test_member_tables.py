@@ -189,7 +189,7 @@ def test_rabbitmq_partition_is_reported(two: list[Rabbit], ansible: Ansible) -> 
     play = {"hosts": "localhost", "gather_facts": False, "vars": variables, "roles": roles, "tasks": [status]}
     run = ansible.playbook([play]).ok()
     messages = [line["result"]["msg"] for line in run.results if line["action"] == "selfheal.cluster.role_step"]
-    assert messages[0] == "queue: connected 0, pruned 0; now 2 of 2 nodes in one mesh"
+    assert messages[0].startswith("queue: partitioned: ")
     assert before <= set(messages[-1])
 
 

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.etcd import Member, etcds, hex_ids
@@ -73,10 +74,9 @@ def test_one_playbook_run_adds_and_promotes_two_members(ansible: Ansible, tmp_pa
         status = ansible.playbook("selfheal.cluster.status", "-i", str(file), "-v").ok()
         ids = hex_ids(members[0])
         finished.set()
-    assert "kv: 1 of 3 nodes in one cluster, 2 unreachable; would add learner kv2, refused 1" in predicted.text
-    assert "kv whole 3/3" in " ".join(run.output.split()), run.output
-    assert "  kv: added learner kv2, kv3\n  kv: promoted kv2, kv3\n" in run.stdout
-    listed = re.findall(r"^  (kv\d) +(\w+) +(leader|voter) +running +3\.", status.stdout, re.MULTILINE)
+    assert ": 1 of 3 connected; kv2, kv3 are down; would add learner kv2" in predicted.text
+    assert read_report(run.stdout, "kv") == ("kv", "whole", "3/3", "added learner kv2, kv3; promoted kv2, kv3")
+    listed = re.findall(r"^  (kv\d) +(\w+) +(leader|voter) +member +3\.", status.stdout, re.MULTILINE)
     assert [name for name, _id, _role in listed] == ["kv1", "kv2", "kv3"], status.stdout
     assert {number for _name, number, _role in listed} == set(ids)
     assert "quorum 2: 1 failure tolerated" in status.stdout
@@ -95,8 +95,8 @@ def test_role_summary_shows_etcd_operations_such_as_add_learner(ansible: Ansible
         role = {"ansible.builtin.include_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology": "kv"}}
         play = {"hosts": "localhost", "gather_facts": False, "tasks": [role, role]}
         run = ansible.playbook([play], "-i", str(file)).ok()
-    assert "kv: add learner kv2 (pending), refused 1; now 1 of 2 nodes in one cluster" in run.text
-    assert "kv: no changes, refused 1; now" in run.text
+    assert 'kv: changing: 1 of 2 connected; kv2 is down; added learner kv2"' in run.text
+    assert 'kv: changing: 1 of 2 connected; kv2 is down"' in run.text
 
 
 @pytest.mark.long
@@ -130,7 +130,7 @@ def test_start_hook_gets_the_users_host_and_is_called_once_if_it_does_not_help(a
     for unreachable in (without_hosts, rolled):
         assert unreachable.code == 4, unreachable.output
         assert "Add your inventory to the command: -i hosts" in unreachable.text
-    assert "kv: the hook on_awaiting_start did not finish" in without_hosts.text
+    assert "the hook on_awaiting_start did not finish" in without_hosts.text
     assert (run.code, calls) == (2, f"db2 {newcomer.address}\n"), run.output
     assert (patient.code, (home / "calls").read_text()) == (0, 2 * calls), patient.output
     assert f"{newcomer.address} did not start, although the hook on_awaiting_start has run" in run.text

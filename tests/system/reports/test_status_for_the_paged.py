@@ -9,11 +9,41 @@ import shlex
 import pytest
 
 from tests.harness.ansible.inventories import write
-from tests.harness.erlang.beam import beams, is_whole, join, static_mesh
+from tests.harness.dns.nameserver import nameserver
+from tests.harness.erlang.beam import BASENAME, beams, is_whole, join, static_mesh
 from tests.harness.erlang.clusters import generated_list
 
 pytestmark = pytest.mark.long
 STATUS, CONVERGE, CHECK = "selfheal.cluster.status", "selfheal.cluster.converge", "selfheal.cluster.check"
+
+
+def test_headline_names_the_hosts_in_a_split_with_a_wrong_cookie_and_while_dns_is_down(ansible):
+    def report(playbook):
+        printed = ansible.playbook(playbook, "-i", "hosts", "-i", str(file)).stdout
+        print(printed)
+        return re.search(r"^chat: .*?(?=^ok: |^\[ERROR)", printed, re.MULTILINE | re.DOTALL)[0].splitlines()
+
+    with beams(4) as nodes, nameserver({"chat.test": [node.address for node in nodes]}) as dns:
+        source = {"strategy": "dns", "config": {"query": "chat.test", "node_basename": BASENAME, **dns.config}}
+        file = write(ansible.home, {"chat": static_mesh(nodes, **source)}, discover=False)
+        hosts = (f"web{number} ansible_host={node.address}\n" for number, node in enumerate(nodes, 1))
+        (ansible.home / "hosts").write_text("".join(hosts))
+        join(nodes[:2])
+        join(nodes[2:])
+        assert report(CONVERGE) == ["chat: whole: 4 of 4 connected; joined web3, web4"]
+
+        dns.stop()
+        assert report(STATUS)[0] == "chat: discovery failed: DNS is down. The 4 last known members are connected."
+
+        dns.start()
+        dns.set_addresses("chat.test", [node.address for node in nodes])
+        nodes[2].restart()
+        nodes[2].wait_ready()
+        nodes[2].eval("erlang:set_cookie(another)")
+        shown = report(STATUS)
+    assert shown[0] == "chat: not whole: 3 of 4 connected; web3 has the wrong cookie"
+    assert shown[5].split()[:3] == [nodes[2].name, "web3", "unusable"]
+    assert len(shown) <= 10
 
 
 def test_status_shows_each_host_with_its_state_and_how_to_resume(ansible):
@@ -28,9 +58,9 @@ def test_status_shows_each_host_with_its_state_and_how_to_resume(ansible):
         ansible.playbook("selfheal.cluster.pause", "-i", "production", "-e", "for=1h").ok()
         nodes[3].kill()
         shown = ansible.playbook(STATUS, "-i", "production").ok().stdout
-        assert "chat (production, static list): not whole\n" in shown
+        assert "chat: not whole: 3 of 4 connected; web4 is down\n  source: static list; inventory: production\n" in shown
         assert re.search(r" web1  member\n", shown), shown
-        assert re.search(r" web4  stopped.*: start it, or delete it from the source\n", shown), shown
+        assert re.search(r" web4  down", shown), shown
         (command,) = re.findall("To resume chat, run: ansible-playbook (.*)", shown)
         ansible.playbook(*shlex.split(command)).ok()
         assert "To resume" not in ansible.playbook(STATUS, "-i", "production").ok().stdout
@@ -66,9 +96,9 @@ def test_delay_before_a_prune_names_the_variable_that_ends_it(ansible):
     with beams(3) as nodes:
         converge(nodes)
         shown = converge(nodes[:2])
-        assert "chat: waiting to prune" in shown, shown
+        assert " is leaving" in shown, shown
         (option,) = re.findall("To do it now, run converge with (.*)", shown)
-        assert f"chat: pruned {nodes[2].name}" in converge(nodes[:2], *shlex.split(option))
+        assert f"; pruned {nodes[2].name}" in converge(nodes[:2], *shlex.split(option))
 
 
 def test_printed_command_keeps_the_variables_that_may_select_the_cluster(ansible):

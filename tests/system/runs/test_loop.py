@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.harness.report.output import read_report
 from tests.harness.ansible.background import MEMBERSHIP, STATUS_EVENTS, events_in, run, run_playbook
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
@@ -272,5 +273,5 @@ def test_interrupted_playbook_still_prints_its_summary_and_writes_the_status_pag
         assert f"{name} " in output
         assert re.search(rf"{name} [\d:]+ ended: interrupted; whole, 3 of 3 connected; ", output), output
         assert f">{name}<" in page.read_text()
-    assert "TOPOLOGY  VERDICT" in output
+    assert read_report(output, name).verdict == "whole"
     assert "ERROR" not in output

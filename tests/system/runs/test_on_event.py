@@ -40,7 +40,7 @@ def test_changes_between_runs_reach_only_the_new_hook_and_a_failed_hook_is_repea
 
         receiver.fault = None
         hooked.run("--check").ok()
-        shown = hooked.run(playbook=STATUS).ok()
+        shown = hooked.run("-v", playbook=STATUS).ok()
         assert f"{old.name} left: " in shown.text
         assert "2 events are waiting" in shown.text
         assert shown.of("chat", "")["changes"] == []
@@ -73,7 +73,7 @@ def test_run_that_fails_before_its_verdict_has_one_event_and_so_has_the_recovery
             names = [one["event"] for one in hooked.receiver.events]
             assert names == ["run_failed", "trouble_began", "run_recovered", "trouble_ended"]
             assert ("{{ 7 * 7 }}" in hooked.receiver.posts[0]["text"]) == ("cookie_file" in broken)
-        assert re.search(r"UTC chat: run failed \(started by the schedule on", hooked.run(playbook=STATUS).text)
+        assert re.search(r"UTC chat: run failed \(started by the schedule on", hooked.run("-v", playbook=STATUS).text)
 
 
 @pytest.mark.long

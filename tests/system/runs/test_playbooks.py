@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.harness.report.output import read_report
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, static_mesh
@@ -65,7 +66,7 @@ def test_loops_run_concurrently_or_fail_if_there_are_too_few_forks(ansible: Ansi
         assert run.of("chat", MEMBERSHIP)["converged"]
         assert 1 < run.of("web", MEMBERSHIP)["rounds"] <= 6
         assert mentions(run.output, f"joined {one[1].name}: ", "largest island")
-        assert f"  chat: connected {one[1].name}" in run.stdout.splitlines()
+        assert read_report(run.stdout, "chat").note == f"joined {one[1].name}"
         assert is_whole(one)
 
 
@@ -148,7 +149,7 @@ def test_invalid_topology_fails_the_playbook(ansible: Ansible, tmp_path: Path) -
     for playbook in (CONVERGE, STATUS):
         run = ansible.playbook(playbook, "-i", str(file))
         assert run.code != 0
-        assert "chat: drivr: is not an option" in run.text
+        assert "drivr: is not an option" in run.text
 
 
 @pytest.mark.long

@@ -44,15 +44,13 @@ def _line(run: Run) -> str:
 
 def test_role_converges_a_topology_defined_by_variables(ansible: Ansible) -> None:
     with beams(3) as nodes:
-        assert _line(_apply(ansible, _variables(nodes), "--check")).startswith(
-            "chat: 1 of 3 nodes in the largest of 3 islands; would connect 2, prune 0"
-        )
+        assert _line(_apply(ansible, _variables(nodes), "--check")).startswith("chat: split: 1 of 3 connected; ")
         run = _apply(ansible, _variables(nodes), "--diff")
-        assert _line(run) == "chat: connected 2, pruned 0; now 3 of 3 nodes in one cluster"
+        assert _line(run) == f"chat: whole: 3 of 3 connected; joined {nodes[1].name}, {nodes[2].name}"
         assert "+chat: 3 desired, 3 members, 1 island" in run.stdout
         assert is_whole(nodes)
         again = _line(_apply(ansible, _variables(nodes)))
-        assert again == "chat: connected 0, pruned 0; now 3 of 3 nodes in one cluster"
+        assert again == "chat: whole: 3 of 3 connected"
 
 
 @pytest.mark.long

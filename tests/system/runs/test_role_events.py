@@ -120,7 +120,7 @@ def test_missing_task_file_is_an_error_before_any_change(ansible: Ansible, tmp_p
         file = _inventory(tmp_path, **_topology(nodes, **{key: "hooks/nowhere.yml"}))
         run = ansible.playbook(CONVERGE, "-i", str(file))
         assert run.code != 0
-        assert f"chat: {key}: the file {tmp_path}/hooks/nowhere.yml does not exist" in run.text
+        assert f"{key}: the file {tmp_path}/hooks/nowhere.yml does not exist" in run.text
         assert not nodes[0].peers()
 
 

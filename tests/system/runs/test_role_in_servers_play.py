@@ -121,7 +121,7 @@ def test_healthy_role_has_three_tasks_and_a_failure_shows_its_cause_once(hooked)
         hooked.define(nodes)
         play(hooked).ok()
         healthy = play(hooked, tasks=[]).ok()
-        assert (healthy.stdout.count("TASK ["), healthy.stdout.count("2 of 2 nodes in one cluster")) == (3, 1)
+        assert (healthy.stdout.count("TASK ["), healthy.stdout.count("2 of 2 connected")) == (3, 1)
         hooked.define(nodes, on_event=None, config={"argv": ["sh", "-c", "echo the list is $0 >&2; exit 1", "away"]})
         for role, cause in ((ROLE, "the list is away"), ({**ROLE, "topology": "chta"}, "no such topology")):
             failed = play(hooked, roles=[role])

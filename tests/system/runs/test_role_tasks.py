@@ -83,7 +83,7 @@ def test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing
         predicted = result(checked)
         assert (predicted["changed"], predicted["events"], predicted["rounds"]) == (True, [], 1)
         assert "changed=1" in checked.stdout
-        assert "would connect 2" in checked.text
+        assert "would join web2, web3" in checked.text
         assert "+pool: 3 desired, 3 members, 1 island" in checked.stdout
         assert set(nodes[0].members()) == {"web1"}
 
@@ -94,7 +94,7 @@ def test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing
         assert done["connected"] == predicted["connected"]
         assert done["islands"] == [["web1", "web2", "web3"]]
         assert logged_events(tmp_path) == ["joined web2", "joined web3"]
-        assert "pool: connected web2, web3" in run.text
+        assert "pool: whole: 3 of 3 connected; joined web2, web3" in run.text
         assert "WARNING" not in run.output
 
         again = ansible.playbook(CONVERGE, "-i", str(file)).ok()

@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.harness.report.output import read_reports
 from tests.harness.ansible.background import run_playbook
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.ansible.inventories import write
@@ -77,7 +78,7 @@ def test_failure_of_one_topology_does_not_affect_the_others(ansible: Ansible, tm
         (tmp_path / "hook.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": message}}]))
         arguments = (CONVERGE, "-i", str(file), "-e", f"report_page={tmp_path / 'status.html'}")
         checked = ansible.playbook(*arguments, "--check", "--diff", "--limit", "split")
-        assert re.search(r"split +split +1/2 .* would connect 1", checked.stdout), checked.output
+        assert re.search(r"split: split: 1 of 2 connected; .* would join ", checked.stdout), checked.output
         assert "--- before: split" in checked.stdout
         assert not is_whole(one)
         run = ansible.playbook(*arguments)
@@ -89,7 +90,7 @@ def test_failure_of_one_topology_does_not_affect_the_others(ansible: Ansible, tm
             "split": "whole",
             "web": "whole",
         }
-        assert "connected 1" in lines["split"]
+        assert "joined " in lines["split"]
         assert "hanging: discovery failed" in run.stdout
         assert "did you mean policy?" in run.stdout
         assert re.search("telling has tell@", run.stdout), run.stdout
@@ -152,7 +153,7 @@ def test_runner_respects_earlier_plays(ansible: Ansible, tmp_path: Path) -> None
             run = ansible.playbook([status, between, {"import_playbook": CONVERGE}], *options)
             assert run.code == 2
             assert 'selfheal_cluster_verdict{topology="chat",verdict="split"} 1' in metrics.read_text()
-            lines = re.findall(r"^(chat|web)  +(\w+(?: \w+)*)  ", run.stdout, re.MULTILINE)
+            lines = [report[:2] for report in read_reports(run.stdout)]
             assert lines == [("chat", "split"), ("web", "split"), ("chat", "whole"), ("web", "run failed")], run.output
             assert not other[0].peers()
             one[0].eval(f"erlang:disconnect_node('{one[1].name}')")
@@ -396,7 +397,7 @@ def test_task_that_shows_a_diff_reports_the_change_of_that_topology_only(ansible
     (task,) = [text for text in run.stdout.split("TASK [") if "--- before: " in text]
     assert re.findall("^(?:--- before|changed): .*", task, re.MULTILINE) == ["--- before: split", "changed: [split]"]
     assert recap(run.stdout) == {"healthy": (0, 0), "split": (1, 0)}
-    assert "connected 1" in run.stdout
+    assert " joined " in run.stdout
 
 
 @pytest.mark.parametrize("options", [(), ("-e", "converge_together=false")], ids=["runner", "tasks"])

@@ -125,11 +125,12 @@ def test_systemd_timer_heals_the_cluster_every_few_seconds(schedule: Role, host:
     wait(host, lambda: len(runs(host)) > 3, "some runs")
     times = runs(host)
     assert all(before[1] <= after[0] for before, after in pairwise(times)), times
-    assert "connected 2" in service_log(host)
-    wait(host, lambda: "chat: whole" in service_log(host), "a run without news")
+    assert "connected; joined " in service_log(host)
+    no_news = "chat: whole: 3 of 3 connected"
+    wait(host, lambda: re.search(f"{no_news}(?!;)", service_log(host)), "a run without news")
     entries = journal(host, f"_SYSTEMD_UNIT={UNIT}")
-    quiet = next(one["_SYSTEMD_INVOCATION_ID"] for one in entries if "chat: whole" in one["MESSAGE"])
-    assert [one["MESSAGE"].strip() for one in entries if one["_SYSTEMD_INVOCATION_ID"] == quiet] == ["chat: whole"]
+    quiet = next(one["_SYSTEMD_INVOCATION_ID"] for one in entries if one["MESSAGE"].strip() == no_news)
+    assert [one["MESSAGE"].strip() for one in entries if one["_SYSTEMD_INVOCATION_ID"] == quiet] == [no_news]
     wait(host, lambda: host.exists(CREDENTIAL), "a run")
     assert "selfheal.timer" in host.ok("systemctl", "list-timers", "selfheal.timer")
 
@@ -289,7 +290,7 @@ def test_trial_runs_the_project_in_the_sandbox_and_a_failed_one_changes_nothing(
     options["schedule_inventories"] = [str(place / name) for name in OPTIONS["inventories"]]
     schedule.ansible.environment["ANSIBLE_CONFIG"] = str(place / "ansible.cfg")
     run = schedule.apply(**options).ok()
-    assert "chat split" in run.text, run.output
+    assert "chat: split" in run.text, run.output
     wait(host, lambda: HOOK_OUTPUT in service_log(host), "the hook")
     assert is_whole(nodes[:2])
     assert changed(schedule.apply(**options)) == 0

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness.report.output import read_report
 from tests.harness import http_service
 from tests.harness.dns.faults import faulty_nameserver, silence
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
@@ -51,7 +52,7 @@ def test_cron_job_needs_cron_and_a_mailer_and_then_heals_and_mails_its_failure(s
             host.write(f"{CONFIG_DIR}/run", host.read(f"{CONFIG_DIR}/run").replace("status=$?", "status=1"), 0o700)
             wait_until(lambda: host.exists(f"{HOME}/mail"), 60 + TIMEOUT, "cron's mail")
         assert "To: a@example.net,b@example.net" in host.read(f"{HOME}/mail")
-        assert "connected 2" in host.read(LOG)
+        assert "connected; joined " in host.read(LOG)
         assert COOKIE not in host.read(LOG)
         assert is_whole(nodes)
 
@@ -78,7 +79,7 @@ def test_run_without_news_logs_one_line(schedule: Scheduler) -> None:
         for _run in range(2):
             schedule.host.start(*AS_NOBODY, f"{CONFIG_DIR}/run", environment=AS_CRON).communicate(timeout=TIMEOUT)
     logged = [line.partition(" ")[2].strip() for line in schedule.host.read(LOG).splitlines()]
-    assert (len(logged), logged[2:]) == (4, [f"chat: connected {nodes[1].name}", "chat: whole"]), logged
+    assert logged == [f"chat: whole: 2 of 2 connected{changes}" for changes in (f"; joined {nodes[1].name}", "")]
 
 
 @pytest.mark.long
@@ -155,7 +156,7 @@ def test_cron_runs_do_not_overlap_and_are_stopped_at_the_deadline(schedule: Sche
         output = first.communicate(timeout=TIMEOUT)[0]
         assert first.returncode == 124
         assert "stopped after 20 seconds." in output
-        assert "TOPOLOGY" in output
+        assert read_report(output, "chat")
         assert all(line in schedule.host.read(LOG) for line in output.splitlines())
         lock = f"flock --nonblock {HOME}/lock true"
         wait_until(lambda: schedule.host.run("sh", "-c", lock).returncode == 0, TIMEOUT, "all processes to end")

@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 
+from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.kubernetes.double import KubeDouble, kube_api
@@ -135,4 +136,4 @@ def test_pod_sees_the_project_in_its_layout(ansible: Ansible, tmp_path: Path) ->
     with kube_api() as api, container(pod, schedule.mounted(manifests), api, NAMESPACE, tmp_path / "pod") as running:
         assert running.process.wait(300) == 2, running.output  # so the Job fails
     for name in ("chat", "web"):  # so the inventory, its Vault file and the program were read
-        assert f"{name} no node answers" in " ".join(running.output.split()), running.output
+        assert read_report(running.output, name).verdict == "no node answers"

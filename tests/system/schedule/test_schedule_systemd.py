@@ -110,7 +110,7 @@ def test_systemd_service_heals_the_cluster_as_an_unprivileged_user(schedule: Sch
         process = Service(schedule.host, "selfheal").start()
         output = process.communicate(timeout=TIMEOUT)[0]
         assert process.returncode == 0, output
-        assert "connected 2" in output
+        assert "connected; joined " in output
         assert "state.json" in schedule.host.run("ls", "-R", "/var/lib/selfheal-selfheal/memory").stdout
         assert COOKIE not in output
         assert is_whole(nodes)
