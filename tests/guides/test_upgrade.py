@@ -102,7 +102,7 @@ def test_upgrade_restarts_a_systemd_loop_with_its_state(tmp_path):
         host.ok("sh", "-ec", f"cd /root/new\n{stop}\n{install}")
         assert f"Version: {VERSION}; schedule of chat: {OLD_VERSION}\n" in play("status")
         schedule.apply().ok()
-        wait_until(lambda: f"Version: {VERSION}\n" in play("status"), 200, "a round of the new loop")
+        wait_until(lambda: f"Version: {VERSION}\n" in play("status", "-v"), 200, "a round of the new loop")
 
         assert not is_whole(nodes), "the pause of the old release still holds"
         play("pause", "-e", "for=0")

@@ -354,5 +354,5 @@ def test_last_step_of_an_upgrade_shows_the_version_of_the_jobs(site, tmp_path):
 
     site.ansible.environment["CHAT_COOKIE_FILE"] = str(tmp_path / "cookie")
     status = partial(site.ansible.playbook, "selfheal.cluster.status", "-i", str(site.repository / "chat.cluster.yml"))
-    assert sign in status().ok().text
+    assert sign in status("-v").ok().text
     assert "schedule of chat: 1.1.0" in status(*option.replace("NAMESPACE", site.namespace).split()).ok().text

@@ -117,7 +117,9 @@ def test_installed_playbooks_run_by_their_collection_names(installed: Ansible, n
     assert is_whole(nodes)
     again = installed.playbook("selfheal.cluster.converge", "-i", str(inventory)).ok()
     assert "changed=0" in again.stdout
-    assert "chat: whole: 3 of 3 connected" in installed.playbook("selfheal.cluster.status", "-i", str(inventory)).ok().text
+    assert (
+        "chat: whole: 3 of 3 connected" in installed.playbook("selfheal.cluster.status", "-i", str(inventory)).ok().text
+    )
     installed.playbook("selfheal.cluster.check", "-i", str(inventory)).ok()
 
 

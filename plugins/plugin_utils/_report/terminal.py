@@ -72,7 +72,11 @@ def show_table(
         )
         lines += (*removal_lines(topology_results, variables), *resume_lines(topology_results, variables))
         if TRIAL_VARIABLE not in variables:
-            lines = [*_background_lines(topology_results), *lines, *healing_lines(topology_results, variables)]
+            lines = [
+                *_background_lines(topology_results, variables),
+                *lines,
+                *healing_lines(topology_results, variables),
+            ]
     if Display().verbosity:
         lines = [*diagram_lines(topology_results), *lines]
     elif read_run_context(variables).is_scheduled and _is_uneventful_run(topology_results, lines):
@@ -97,17 +101,16 @@ def _name_inventories(variables: Mapping[str, Any], result: TopologyResult) -> s
     return abbreviate_names(shorten_inventory(one, read_run_context(variables).is_scheduled) for one in used)
 
 
-def _background_lines(results: Sequence[TopologyResult]) -> list[TableLine]:
+def _background_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]) -> list[TableLine]:
     """Return the lines about the state and the history. Without -v, these are only the unusual and the recent."""
-    is_verbose = bool(Display().verbosity)
-    is_unusual = any(
-        not one.memory["lasts"] or one.memory["schedule_version"] not in (None, COLLECTION_VERSION)
-        for one in results
-        if one.plan is not None
+    is_verbose, states = bool(Display().verbosity), [one.memory for one in results if one.plan is not None]
+    shows_state = (
+        is_verbose
+        or read_run_context(variables).awx  # only an edit of the job's template adds -v
+        or any(not one["lasts"] or one["schedule_version"] not in (None, COLLECTION_VERSION) for one in states)
+        or len({bool(one["scheduled"]) for one in states}) > 1  # the schedule omits some topologies
     )
-    # A schedule that skips some of the topologies may be a mistake.
-    is_unusual |= len({bool(one.memory["scheduled"]) for one in results if one.plan is not None}) > 1
-    lines = [*(state_lines(results) if is_verbose or is_unusual else ()), *history_lines(results, not is_verbose)]
+    lines = [*(state_lines(results) if shows_state else ()), *history_lines(results, only_recent=not is_verbose)]
     return [*lines, TableLine("")] if lines else []
 
 

@@ -15,13 +15,13 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from jinja2 import StrictUndefined
 from jinja2.sandbox import SandboxedEnvironment
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.bundle import with_bundle
 from tests.harness.ansible.command import Ansible
 from tests.harness.awx.api import TOKEN, Awx
 from tests.harness.awx.jobs import Job, Jobs, UpdateFailed
 from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
+from tests.harness.report.output import read_report
 from tests.harness.schedule.awx import copy_example
 
 _URL = "https://git.example.net/clusters.git"

@@ -21,7 +21,6 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.docs.reference import FILES, PLUGINS, documentation, examples_as_playbook, result_keys, return_values
@@ -32,6 +31,7 @@ from tests.harness.kubernetes.double import kube_api
 from tests.harness.loopback import is_listening
 from tests.harness.paths import ROOT
 from tests.harness.processes import killing
+from tests.harness.report.output import read_report
 from tests.harness.waiting import wait_until
 
 ADDRESSES = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]

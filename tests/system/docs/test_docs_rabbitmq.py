@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.erlang.beam import BASENAME, COOKIE, write_cookie
 from tests.harness.erlang.rabbitmq import rabbits
+from tests.harness.report.output import read_report
 
 
 @pytest.mark.long

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.etcd import Member, etcds, hex_ids
+from tests.harness.report.output import read_report
 from tests.harness.waiting import wait_until
 
 START_TASKS = """

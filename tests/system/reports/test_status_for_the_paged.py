@@ -58,7 +58,9 @@ def test_status_shows_each_host_with_its_state_and_how_to_resume(ansible):
         ansible.playbook("selfheal.cluster.pause", "-i", "production", "-e", "for=1h").ok()
         nodes[3].kill()
         shown = ansible.playbook(STATUS, "-i", "production").ok().stdout
-        assert "chat: not whole: 3 of 4 connected; web4 is down\n  source: static list; inventory: production\n" in shown
+        assert (
+            "chat: not whole: 3 of 4 connected; web4 is down\n  source: static list; inventory: production\n" in shown
+        )
         assert re.search(r" web1  member\n", shown), shown
         assert re.search(r" web4  down", shown), shown
         (command,) = re.findall("To resume chat, run: ansible-playbook (.*)", shown)

@@ -12,11 +12,11 @@ from typing import Any
 
 import pytest
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.ansible.terminal import in_terminal, without_colours
 from tests.harness.erlang.beam import COOKIE, Beam, beams, join, static_mesh
+from tests.harness.report.output import read_report
 
 CONVERGE = "selfheal.cluster.converge"
 STATUS = "selfheal.cluster.status"

@@ -15,7 +15,6 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.background import MEMBERSHIP, STATUS_EVENTS, events_in, run, run_playbook
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
@@ -24,6 +23,7 @@ from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole, j
 from tests.harness.erlang.clusters import lost_links
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.leaks import sockets
+from tests.harness.report.output import read_report
 from tests.harness.waiting import wait_until
 
 LONG = 3600

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.ansible.inventories import write
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, static_mesh
 from tests.harness.messages import mentions
 from tests.harness.paths import BASE_PYTHON, ROOT
+from tests.harness.report.output import read_report
 
 CONVERGE = "selfheal.cluster.converge"
 STATUS = "selfheal.cluster.status"

@@ -14,7 +14,6 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.harness.report.output import read_reports
 from tests.harness.ansible.background import run_playbook
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.ansible.inventories import write
@@ -26,6 +25,7 @@ from tests.harness.kubernetes.double import kube_api
 from tests.harness.kubernetes.watching import params_of, requests
 from tests.harness.loopback import free_port
 from tests.harness.paths import BASE_PYTHON
+from tests.harness.report.output import read_reports
 from tests.harness.waiting import wait_until
 
 CONVERGE = "selfheal.cluster.converge"

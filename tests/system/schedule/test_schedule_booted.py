@@ -5,6 +5,7 @@
 
 import base64
 import json
+import re
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 from pathlib import Path

@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.report.output import read_report
 from tests.harness import http_service
 from tests.harness.dns.faults import faulty_nameserver, silence
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
 from tests.harness.messages import mentions
 from tests.harness.receiver import POST, Receiver
+from tests.harness.report.output import read_report
 from tests.harness.schedule.machine import AS_NOBODY, CRON_PID_FILE
 from tests.harness.schedule.role import SECRET, Scheduler, changed, scheduler, topology_of_nodes
 from tests.harness.timers import age_timers

@@ -14,13 +14,13 @@ from typing import Any
 
 import pytest
 
-from tests.harness.report.output import read_report
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.kubelet import on_loopback
 from tests.harness.kubernetes.pod import container
 from tests.harness.loopback import loopback_addresses
+from tests.harness.report.output import read_report
 from tests.harness.schedule.kubernetes import NAMESPACE, Schedule
 from tests.harness.schedule.project import OPTIONS, project_files, write_project
 

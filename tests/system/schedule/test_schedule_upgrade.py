@@ -125,7 +125,7 @@ def test_upgrade_and_going_back_keep_the_schedule_and_its_state(old, form, tmp_p
             wait_for_run()
             run(role)
             wait_for_run()
-            assert f"Version: {VERSION}\n" in run(f"{playbook}.status")
+            assert f"Version: {VERSION}\n" in run(f"{playbook}.status -v")
             assert not is_whole(nodes), "the pause still holds"
             run(f"{playbook}.pause -e for=0")
             wait_for_run()
