@@ -138,7 +138,7 @@ findings:
       description: What was observed.
       type: list
       elements: str
-      sample: ["cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"]
+      sample: ["10.0.0.9:4370"]
     cause:
       description: What is wrong. Empty if the code and the evidence say it all.
       type: str
@@ -146,7 +146,7 @@ findings:
     remedy:
       description: What to do. Empty if nothing is known, or if the cause includes the advice.
       type: str
-      sample: check that driver_config.cookie or cookie_file matches the node's cookie
+      sample: Check that driver_config.cookie or cookie_file matches the node's cookie
     fatal:
       description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
       type: bool
@@ -154,7 +154,7 @@ findings:
     message:
       description: The finding in one line, as in the module's warnings.
       type: str
-      sample: "chat@10.0.0.9 could not be queried: cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"
+      sample: "chat@10.0.0.9 is unreachable: connection refused at 10.0.0.9:4370."
 converged:
   description:
     - Whether no action is outstanding or refused, and no other membership problem was found. In a cluster with a member
@@ -296,8 +296,7 @@ story:
       elements: dict
       sample:
         - part: cookie
-          text: "cookie rejected by chat@10.0.0.3 (10.0.0.3:41235): check that driver_config.cookie or cookie_file
-            matches the node's cookie"
+          text: "cookie rejected by 10.0.0.3:41235"
           good: false
 plan:
   description:
@@ -421,7 +420,7 @@ unreachable_nodes:
   returned: always
   type: dict
   sample:
-    chat@10.0.0.9: "cannot connect to epmd on 10.0.0.9:4369: Connection refused"
+    chat@10.0.0.9: "connection refused at 10.0.0.9:4369 (epmd)"
 verdict_reasons:
   description: Every value of RV(verdict) that applies, in the order given there.
   returned: always

@@ -3,21 +3,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Summarises the records of a topology's nodes in one line, which every report shows."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from ...module_utils._io.text import make_printable
-from ...module_utils._model.findings import Code
+from ...module_utils._model.findings import Finding
 from ...module_utils._model.plan import CONNECT, PRUNE
 from ...module_utils._model.reasons import NodeState, Operation, Verdict
-from ...module_utils._model.results import NodeResult
 from .topology_result import UNDER_WAY, ActionRow, TopologyResult
 from .words import format_count, topology_status
+lazy from ...module_utils._model.messages.renderer import PLAIN, Renderer
 
 _PREDICATES: dict[str, tuple[str, str]] = {
     NodeState.DOWN: ("is down", "are down"),
     NodeState.UNREACHABLE: ("is unreachable", "are unreachable"),
     NodeState.UNUSABLE: ("is unusable", "are unusable"),
-    Code.LOGIN_FAILED: ("has the wrong cookie", "have the wrong cookie"),
     NodeState.APART: ("is apart", "are apart"),
     NodeState.UNKNOWN: ("was not queried", "were not queried"),
     NodeState.MAINTENANCE: ("is in maintenance", "are in maintenance"),
@@ -55,20 +55,27 @@ def describe_nodes(result: TopologyResult, would: bool = False) -> list[str]:
     """Return a clause for each state that needs attention, and for each kind of change that the run made."""
     groups: dict[str, list[str]] = {}
     for name, node in result.nodes.items():
-        groups.setdefault(_classify(node, result), []).append(name)
+        groups.setdefault(node["state"], []).append(name)
+    causes = _find_causes(groups.get(NodeState.UNUSABLE, ()), result)
+    explained = {name for one in causes for name in one.nodes}
+    groups[NodeState.UNUSABLE] = [name for name in groups.get(NodeState.UNUSABLE, ()) if name not in explained]
+    headlines = (Renderer(result.display_name).headline(one) for one in causes)
     states = (
         f"{result.abbreviate_display_names(groups[key])} {forms[len(groups[key]) > 1]}"
         for key, forms in _PREDICATES.items()
-        if key in groups
+        if groups.get(key)
     )
-    return [*states, *(describe_changes(result, would) if result.plan is None else ())]
+    return [*headlines, *states, *(describe_changes(result, would) if result.plan is None else ())]
 
 
-def _classify(node: NodeResult, result: TopologyResult) -> str:
-    """Return the node's key in ``_PREDICATES``. If no node accepts the cookie, the topology's may be the wrong one."""
-    code = node["problem"] and node["problem"]["code"]
-    is_rejected = node["state"] == NodeState.UNUSABLE and code == Code.LOGIN_FAILED
-    return Code.LOGIN_FAILED if is_rejected and result.data["views"] and not result.keeps_table else node["state"]
+def _find_causes(names: Sequence[str], result: TopologyResult) -> list[Finding]:
+    """Return one finding for each headline that explains some of these nodes."""
+    causes: dict[str, Finding] = {}
+    for one in result.unreachable_findings:
+        if one.template and (own := tuple(set(names).intersection(one.nodes))):
+            key = PLAIN.headline(replace(one, nodes=()))
+            causes[key] = replace(one, nodes=own + causes[key].nodes if key in causes else own)
+    return list(causes.values())
 
 
 def describe_changes(result: TopologyResult, would: bool) -> Iterator[str]:

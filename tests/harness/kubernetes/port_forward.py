@@ -121,7 +121,6 @@ def failure(
     error = asyncio.run(attempt())
     assert api.token
     assert api.token not in error.reason
-    assert node.name in error.reason or "(port-forward to pod" in error.reason
     return error
 
 

@@ -59,6 +59,21 @@ def test_node_behind_a_firewall_is_refused_and_the_other_new_node_joins() -> Non
         assert lost_links(nodes) == {}
 
 
+def test_split_by_a_firewall_is_one_finding_and_heals_when_the_firewall_is_opened() -> None:
+    with network(4) as net, hosts(net) as nodes:
+        halves = nodes[:2], nodes[2:]
+        for half in halves:
+            join(half)
+        pairs = [pair for node in halves[0] for pair in both_ways(node.address, [one.address for one in halves[1]])]
+        with dropping(pairs, net.prefix):
+            result = net.converge(nodes, driver_config={"timeout": 2})
+        (refusal,) = (one for one in result["findings"] if one["code"] == "no_path")
+        facts = refusal["facts"]
+        assert (refusal["template"], facts["ports"], facts["others"]) == ("links.blocked", [str(EPMD)], "")
+        assert sorted((facts["sources"], facts["targets"])) == [[one.name for one in half] for half in halves]
+        assert net.converge(nodes)["verdict"] == "whole"
+
+
 @pytest.mark.isolated
 def test_only_a_pair_that_cannot_be_linked_is_refused() -> None:
     """Of two simultaneous connects, Erlang keeps the one from the greater name, even if its packets are dropped."""

@@ -67,8 +67,6 @@ class Renderer:
 
     def headline(self, finding: Finding) -> str:
         """Return the problem of a finding's nodes in a few words, such as "web3 has the wrong cookie"."""
-        if not finding.template:
-            return f"{self._format('{nodes}', finding)}: {getattr(finding.code, 'summary', '') or finding.cause}"
         template = find_template(finding.template)
         return self._format(template.headline or template.cause, finding)
 

@@ -205,7 +205,7 @@ def test_node_that_cannot_reach_a_member_is_not_connected(tmp_path):
             return [blocked_path(A, E)]
 
     scene = mesh_scene(tmp_path, Cluster(NAMES[1:], [A]), Firewalled)
-    assert ("no reply" in scene.end(A)["msg"], scene.driver.started_actions) == (True, [])
+    assert ("cannot reach" in scene.end(A)["msg"], scene.driver.started_actions) == (True, [])
 
 
 def test_node_that_the_mesh_keeps_dropping_is_not_connected_at_every_poll(tmp_path):

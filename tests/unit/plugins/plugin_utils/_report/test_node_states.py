@@ -19,11 +19,10 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table imp
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.output import read_report
-from tests.harness.report.results import TIME, names, node, result
+from tests.harness.report.results import TIME, finding, names, node, result
 
 NAMES = names(4)
 DNS = {"description": "DNS chat.example.net"}
-REJECTED = {"code": "login_failed", "message": "the cookie is rejected"}
 
 
 def web(number, state="member", **more):
@@ -34,6 +33,16 @@ def chat(*records, **more):
     """Return a result with these records, and with members for the other nodes."""
     nodes = {one["name"]: one for one in (*map(web, range(1, 5)), *records)}
     return result([NAMES], nodes=list(nodes.values()), **{"verdict": "not_whole", "source": DNS, **more})
+
+
+def unusable(*causes, **facts):
+    """Return a result in which the last nodes cannot be used, each with a finding of its own."""
+    first = 5 - len(causes)
+    found = [
+        finding("login_failed", {NAMES[number - 1]: "its address"}, template=template, facts=facts)
+        for number, template in enumerate(causes, first)
+    ]
+    return chat(*(web(number, "unusable") for number in range(first, 5)), findings=found)
 
 
 def converged(*records):
@@ -61,11 +70,11 @@ def test_status_of_one_topology_has_the_verdict_the_source_and_the_nodes():
 @pytest.mark.parametrize(
     ("given", "summary"),
     [
-        (chat(web(3, "unusable", problem=REJECTED)), "3 of 4 connected; web3 has the wrong cookie"),
-        (chat(web(3, "unusable", problem=REJECTED), keeps_table=True), "3 of 4 connected; app@10.0.0.3 is unusable"),
+        (unusable("erlang.wrong_cookie", is_odd=True), "3 of 4 connected; web4 has the wrong cookie"),
+        (unusable(*["erlang.wrong_cookie"] * 4), "0 of 4 connected; web1, web2, web3, web4 rejected the cookie"),
         (
-            chat(*(web(one, "unusable", problem=REJECTED) for one in range(1, 5)), views={}),
-            "0 of 4 connected; web1, web2, web3, web4 are unusable",
+            unusable("", "stages.unknown_ca", "stages.certificate_expired"),
+            "1 of 4 connected; TLS to web3, web4 fails; web2 is unusable",
         ),
         (
             chat(web(1, "apart"), web(2, "apart"), web(4, "down")),
