@@ -16,6 +16,7 @@ from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import custom_stats, failed_task_result, host_result, host_results
+from ..plugin_utils._report.private_keys import store_private_keys, without_private_keys
 from ..plugin_utils._report.proposals import removals_for_approval
 from ..plugin_utils._report.terminal import show_check, show_pause, show_table
 from ..plugin_utils._report.topology_result import parse_result
@@ -61,7 +62,8 @@ class ActionModule(ActionBase):
         if self._task.args.get("after_role"):
             return {"changed": False, "ansible_stats": custom_stats(list(filter(None, [host_result(host, variables)])))}
         result = json.loads(variables["__playbook_run"].get("topologies", {}).get(host, "{}"))
-        self.register_host_variables({"converge_result": result}, VariableLayer.EPHEMERAL_FACT)
+        private, result = store_private_keys(result, variables), without_private_keys(result)
+        self.register_host_variables({"converge_result": result, **private}, VariableLayer.EPHEMERAL_FACT)
         self.register_host_variables({}, VariableLayer.CACHEABLE_FACT)  # keeps the result out of the fact cache
         diff = {"diff": result["diff"]} if self._task.diff and "diff" in result else {}
         if diff:

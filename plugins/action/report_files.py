@@ -15,6 +15,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
+from ..plugin_utils._report.private_keys import with_private_keys
 from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.words import topology_status
 from ..plugin_utils._report.writing import FILES_SPEC, write_files
@@ -48,12 +49,11 @@ def _find_outcomes(options: Mapping[str, Any], variables: Mapping[str, Any]) -> 
     for host in variables["ansible_play_hosts_all"] if None in (options["results"], options["failures"]) else ():
         own = variables["hostvars"].raw_get(host)
         results |= own.get("__converge_results", {})
-        if (
-            "__converge_results" in own and own["__converge"]["name"]
-        ):  # hooks and task files have completed the last one
-            results[own["__converge"]["name"]] = own["converge_result"]
+        if "__converge_results" in own and own["__converge"]["name"]:  # hooks and task files complete the last one
+            results[own["__converge"]["name"]] = with_private_keys(own["converge_result"], own)
         elif host in topologies or "converge_result" in own:
-            results[host], failures[host] = own.get("converge_result", {}), own.get("converge_failure")
+            results[host] = with_private_keys(own.get("converge_result", {}), own)
+            failures[host] = own.get("converge_failure")
     if options["results"] is None and not results:
         raise AnsibleActionFail(
             "no host of this play has a result. Run the role selfheal.cluster.converge first, or set report_results"

@@ -19,6 +19,7 @@ from ..plugin_utils._actions.module_action import ModuleAction, Result
 from ..plugin_utils._actions.node_hosts import add_hosts
 from ..plugin_utils._hooks.role_options import RoleOptions
 from ..plugin_utils._inventory.source_options import TopologyError
+from ..plugin_utils._report.private_keys import store_private_keys, without_private_keys
 from ..plugin_utils._report.table import result_text
 from ..plugin_utils._topology.arguments import build_arguments
 from ..plugin_utils._topology.batch import run_once_for_batch
@@ -75,7 +76,8 @@ class ActionModule(ModuleAction):
         is_shared = not topology or topology.is_in_other_play
         outcome = run_once_for_batch(self._task, caller.variables, self._templar, work, run) if is_shared else run()
         result, role = outcome["result"], outcome["role"]
-        variables = {"converge_result": result, "__converge": role}
+        public = without_private_keys(result)
+        variables = {"converge_result": public, "__converge": role, **store_private_keys(result, caller.variables)}
         if topology and (is_shared or not topology.host):  # for the role report, which has no host for the topology
             variables["__converge_results"] = {**caller.variables.get("__converge_results", {}), role["name"]: result}
         self.register_host_variables(variables)
@@ -84,7 +86,7 @@ class ActionModule(ModuleAction):
             return own
         is_shown = role["is_shown"] and not _has_failed(result)
         shown = shown_result(result_text(role["name"], result, self._task.check_mode)) if is_shown else {}
-        details = {"result": result} if Display().verbosity else {}
+        details = {"result": public} if Display().verbosity else {}
         return {**own, **shown, **details}
 
     def _select_module(self, name: str) -> dict[str, Any]:
@@ -152,7 +154,8 @@ class ActionModule(ModuleAction):
             result = self._run_catching_errors(job._replace(arguments={**job.arguments, **options.get("data", {})}))
         except TopologyError as error:
             result = {"failed": True, "msg": str(error)}
-        self.register_host_variables({options["into"]: {"changed": False, "failed": False, **result}})
+        public = {"changed": False, "failed": False, **without_private_keys(result)}
+        self.register_host_variables({options["into"]: public, **store_private_keys(result, caller.variables)})
         return {"changed": False, **{key: result[key] for key in _FOR_THE_TASK if key in result}}
 
     def _compute_next_step(self, caller: Caller) -> Result:
@@ -170,7 +173,9 @@ class ActionModule(ModuleAction):
         add_hosts(caller, [(arguments, result)])
         if self._task.diff:
             print_unchanged_diff(self._task, result)
-        return {**step, "changed": False, **{key: result[key] for key in ("changed", "diff") if key in result}}
+        self.register_host_variables(store_private_keys(result, caller.variables))
+        ended = {"result": without_private_keys(result), "reported": result} if result else {}
+        return {**step, **ended, "changed": False, **{key: result[key] for key in ("changed", "diff") if key in result}}
 
     def _locate_events(self, caller: Caller) -> Result:
         """Add the address and the host to each event in ``data``. Without any, record that the hooks have run."""

@@ -25,11 +25,25 @@ USUAL_PAGE = DEFAULT_DRIVER
 _DNS_STRATEGIES = ["dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"]
 _TABLE_DRIVERS = ["etcd", "external", "rabbitmq", "redis_cluster"]
 _TOP_LEVEL = top_level_spec(TOPOLOGY_SPEC)
+_SUMMARIES = {
+    "config": "The options of the strategy, such as the DNS name or the Kubernetes Service.",
+    "connect": "A call or a command that connects a node, in place of the driver's own method.",
+    "disconnect": "A call or a command that disconnects a node, in place of the driver's own method.",
+    "driver": "The kind of cluster.",
+    "driver_config": "The options of the driver, such as the Erlang cookie.",
+    "extra_sources": "Further sources of nodes, each with the keys C(strategy) and C(config).",
+    "list_nodes": "A call or a command that lists a member's peers, in place of the driver's own method.",
+    "memory": "The directory or ConfigMap that holds the topology's state, with its lock, pauses and timers.",
+    "paused_until": "The time until which runs refuse all changes.",
+    "policy": "The limits on what a run may change, such as how long a node must be missing before it is pruned.",
+    "strategy": "The source of the nodes. It is required unless a cluster file defines the topology.",
+    "topology": "The name of the topology. If a cluster file defines it, no other option of the topology is needed.",
+}
 
 
 def refer_to_options(names: Iterable[str], for_lookup: bool = False) -> str:
-    """Return a fragment whose options refer to the module ``membership``."""
-    texts = {name: f"See O(selfheal.cluster.membership#module:{name})." for name in names}
+    """Return a fragment with a summary of each option, and a link to its details in the module ``membership``."""
+    texts = {name: f"{_SUMMARIES[name]} See O(selfheal.cluster.membership#module:{name})." for name in names}
     options = {name: _entry(name, _TOP_LEVEL[name], texts, USUAL_PAGE) for name in texts}
     if for_lookup:  # Ansible would enforce the choices, with an error that has no topology and no suggestion
         options["strategy"]["description"].append(f"The choices are {join(options['strategy'].pop('choices'))}.")

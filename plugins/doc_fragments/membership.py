@@ -10,8 +10,8 @@ TOPOLOGY_TEXTS = r"""
 topology:
   - The name of the topology, which is one cluster together with the source of its nodes.
   - Without O(strategy), the task finds it in a cluster file that is given with C(-i), and runs on the controller, once
-    for each batch. Only the first host reports a change. For a topology behind a bastion, set C(delegate_to) to its
-    name.
+    for each batch. The hosts whose nodes were changed report the change, or else the first host. For a topology behind
+    a bastion, set C(delegate_to) to its name.
   - Such a task's O(policy) and O(driver_config) change single keys, and its other options replace the file's. It cannot
     change O(config), O(driver), O(extra_sources), O(memory) or O(policy.scope).
   - A task with its own O(strategy) runs on its own host. It keeps no state unless it sets O(memory) or a name other

@@ -108,7 +108,7 @@ options:
     elements: str
     default: []
   policy_override:
-    description: See O(selfheal.cluster.membership#module:policy_override).
+    description: Keys of O(policy) to change for this run.
     type: dict
   events_file:
     description:
@@ -199,7 +199,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 debug_log:
-  description: See RV(selfheal.cluster.membership_info#module:debug_log).
+  description: The last lines of the debug log. See RV(selfheal.cluster.membership_info#module:debug_log).
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str
@@ -241,7 +241,7 @@ operations:
   elements: str
   sample: [record, hand_over]
 findings:
-  description: See RV(selfheal.cluster.membership_info#module:findings).
+  description: The problems that the run found, as data. See RV(selfheal.cluster.membership_info#module:findings).
   returned: always
   type: list
   elements: dict

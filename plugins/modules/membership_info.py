@@ -35,18 +35,21 @@ options:
         as the name of its pod.
     type: str
   driver_override:
-    description: See O(selfheal.cluster.membership#module:driver_override).
+    description: Keys of O(driver_config) to change for this run.
+      See O(selfheal.cluster.membership#module:driver_override).
     type: dict
   policy_override:
-    description: See O(selfheal.cluster.membership#module:policy_override).
+    description: Keys of O(policy) to change for this run.
     type: dict
   fail_on:
-    description: See O(selfheal.cluster.membership#module:fail_on).
+    description: The values of RV(verdict) that fail the task. V(not_whole) also matches a split cluster, and
+      V(state_unusable) matches a lasting problem with O(memory). The task always fails if the source cannot be read
+      or no node responds.
     type: list
     elements: str
     default: []
   full:
-    description: See O(selfheal.cluster.membership#module:full).
+    description: Whether to return all RV(views) of more than 50 members.
     type: bool
     default: false
 seealso:
@@ -100,7 +103,8 @@ extra:
   sample: []
   version_added: 2.0.0
 members:
-  description: See RV(selfheal.cluster.membership#module:members).
+  description: The nodes that responded and their peers, in all islands. For the healthy members, select the state
+    V(member) from RV(nodes).
   returned: always
   type: list
   elements: str

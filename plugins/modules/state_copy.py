@@ -50,7 +50,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 debug_log:
-  description: See RV(selfheal.cluster.membership_info#module:debug_log).
+  description: The last lines of the debug log. See RV(selfheal.cluster.membership_info#module:debug_log).
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str

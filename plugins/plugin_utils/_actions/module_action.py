@@ -47,6 +47,7 @@ lazy from .._hooks.located_events import HOOKS  # most tasks change nothing
 lazy from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 lazy from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
 lazy from .._monitor.task_reporter import TaskReporter
+lazy from .._report.private_keys import without_private_keys  # most runs have no finding
 lazy from .node_hosts import add_hosts  # a discovery has no records
 lazy from .unchanged_diff import print_unchanged_diff
 lazy from .waiting import run_until_connected  # most tasks do not wait
@@ -81,7 +82,7 @@ class ModuleAction(ActionBase):
         result = self._run_task(Caller.of(self._task, task_vars or {}, self._templar, self.kind))
         if result.get("failed") and "verdict" in result and not _is_failure_read(self._task):
             return {key: value for key, value in result.items() if key in _KEYS_OF_FAILURE}
-        return result
+        return without_private_keys(result) if self.kind is Kind.TASK and result.get("findings") else result
 
     def _run_task(self, caller: Caller) -> Result:
         given = with_module_defaults(self._task.args, self._task, self._templar, self.module, self.command.spec)
@@ -164,7 +165,9 @@ class ModuleAction(ActionBase):
         finally:
             if self._reporter and result.get("failed"):
                 self._reporter.record_failed_task()
-        if "verdict" in result:
+        # Reading the variables of 1,000 hosts takes a third of a second.
+        is_needed = self.kind is not Kind.TASK or self._task.register or result.get("changed") or result.get("failed")
+        if "verdict" in result and (is_needed or _is_shown_or_tested(self._task)):
             add_hosts(job.caller, [(job.arguments, result)])
         if result.get("failed_on") and not job.caller.is_in_our_playbook:  # the playbooks' table has the findings
             result["msg"] = ". ".join([result["msg"], *map(_describe_finding, result.get("findings", ())[:1])])
@@ -226,13 +229,17 @@ class ModuleAction(ActionBase):
         return result
 
 
+def _is_shown_or_tested(task: Any) -> bool:
+    """Return True if the user has asked for the result, as with an ad hoc command, or the task's conditions get it."""
+    conditions = task.failed_when or task.changed_when or task.until or task.loop_control.break_when
+    return bool(conditions or Display().verbosity or "module_name" in cli.CLIARGS)
+
+
 def _is_failure_read(task: Any) -> bool:
     """Return True if the play or the user may read a failed task's result. Ansible prints all that it registers."""
     blocks = [one for one in task_and_parents(task) if isinstance(one, Block)]
     goes_on = task.ignore_errors or task.get_play().force_handlers or any(block.always for block in blocks)
-    is_tested = task.failed_when or task.changed_when or task.until or task.loop_control.break_when
-    is_wanted = Display().verbosity or "module_name" in cli.CLIARGS  # an ad hoc command is run for its result
-    return bool(is_wanted or is_tested or any(block.rescue for block in blocks) or (task.register and goes_on))
+    return bool(_is_shown_or_tested(task) or any(block.rescue for block in blocks) or (task.register and goes_on))
 
 
 def _warn_of_skipped_hooks(topology: TopologyDefinition) -> None:

@@ -11,6 +11,7 @@ from ...module_utils._model.findings import Code, Finding
 from ...module_utils._model.reasons import Verdict
 from .._inventory.escaping import escape_templates
 from .check import OK, UNDETERMINED, Criteria, topology_exit_code
+from .private_keys import with_private_keys
 from .topology_result import TopologyResult, latest_results_by_name, parse_result
 
 FAILURES_ARTIFACT = "selfheal_cluster_failures"
@@ -31,7 +32,7 @@ def host_result(host: str, variables: Mapping[str, Any]) -> TopologyResult | Non
     result, failure = variables.get("converge_result") or {}, variables.get("converge_failure")
     if failure is None and (not result or result.get("skipped")):
         return None
-    return parse_result(host, result, str(failure or ""))
+    return parse_result(host, with_private_keys(result, variables), str(failure or ""))
 
 
 def failed_task_result(one: TopologyResult, criteria: Criteria | None) -> dict[str, Any]:

@@ -10,5 +10,5 @@
 
 - name: Show the result
   ansible.builtin.debug:
-    msg: "{{ converge_result | selfheal.cluster.role_value('role_result', __converge.name, ansible_check_mode) }}"
+    msg: "{{ __converge_next.reported | default(converge_result) | selfheal.cluster.role_value('role_result', __converge.name, ansible_check_mode) }}"
   when: __converge.is_shown and converge_result is not failed
