@@ -19,6 +19,7 @@ sections:
     toctree:
       - topologies
       - own_playbooks
+      - diff
       - inventory
   - title: Sources
     toctree:

@@ -21,8 +21,7 @@ description:
   - For Kubernetes, set O(strategy=kubernetes), O(config.namespace=prod) and O(config.service_name=chat).
   - For a fixed list, set O(strategy=static), and C(config.nodes) to a list of the hosts.
   - Give the cluster a name in O(topology), so that its runs keep the state that they need to prune a running node.
-  - Most plays need only five keys of the result. They are RV(verdict), RV(missing), RV(extra), RV(members) and
-    RV(findings).
+  - Most plays need only two keys of the result, RV(nodes) and RV(verdict).
   - The task can succeed although the cluster stays unhealthy. After a restart, set O(wait_timeout). To require a
     healthy cluster, set O(fail_on=[not_whole]).
 requirements:
@@ -133,6 +132,7 @@ notes:
     C(failed_on), C(islands), C(keeps_table), C(memory), C(not_ready), C(overrides), C(picture), C(reasons),
     C(refusal_causes), C(refused), C(removable), C(status), C(table), C(time), C(timings), C(unreachable_nodes),
     C(verdict_reasons) and C(views).
+  - A failed task returns only C(msg), RV(verdict) and C(failed_on), unless the play can read more, as with C(rescue).
 seealso:
   - module: selfheal.cluster.membership_info
   - plugin: selfheal.cluster.nodes
@@ -152,7 +152,7 @@ EXAMPLES = r"""
 
 - name: Show what is still wrong
   ansible.builtin.debug:
-    msg: "{{ healed.findings | map(attribute='message') }}"
+    msg: "{{ healed.nodes | selectattr('problem') | map(attribute='problem.message') }}"
   when: healed.verdict != 'whole'
 
 - name: Heal a cluster of Kubernetes pods without a cluster file, and fail unless it is whole
@@ -195,21 +195,18 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+nodes:
+  description: One record for each node after the run, with its C(name), inventory C(host), C(state) and C(problem), and
+    the run's C(action) on it. See RV(selfheal.cluster.membership_info#module:nodes).
+  returned: always
+  type: list
+  elements: dict
+  version_added: 4.0.0
+  sample: [{name: chat@10.0.0.3, host: web3, state: member, action: connect, problem: null}]
 verdict:
-  description:
-    - The state of the topology in one word. It is the first of the following values that applies.
-    - V(discovery_failed) - the source cannot be read.
-    - V(no_node_answers) - none of the queried nodes responded.
-    - V(empty) - the source lists no nodes.
-    - V(partitioned) - the members of one cluster disagree about its membership.
-    - V(no_quorum) - too few voters can reach each other.
-    - V(split) - the ready nodes form several groups (islands) with no link between them.
-    - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
-      for O(policy.absent_for). Also if most listed nodes are unready and outside, and no state shows since when.
-    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, the discovery is partial,
-      a pod that was a member is down, or an unready node has stayed outside for 10 minutes.
-    - V(whole) - the cluster is healthy and matches the source, apart from running nodes that no run has seen listed.
-    - It is null if the run ended before it read the cluster.
+  description: The cluster's health after the run. It is the first that applies of V(discovery_failed),
+    V(no_node_answers), V(empty), V(partitioned), V(no_quorum), V(split), V(changing), V(not_whole) and V(whole), which
+    M(selfheal.cluster.membership_info) explains. It is null if the run ended before it read the cluster.
   returned: always
   type: str
   sample: whole

@@ -11,13 +11,23 @@ version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Reports a cluster's health without changing it. Give the name in O(topology), or the same options as to
-    M(selfheal.cluster.membership). RV(verdict) is the health in one word, RV(plan) has the changes that would heal the
-    cluster, and RV(ok_to_stop) says which members may restart.
-  - Most plays need only five keys of the result. They are RV(verdict), RV(missing), RV(extra), RV(members) and
-    RV(findings). This page also describes the keys that the two modules share.
-  - It does not wait for confirming discoveries. A prune that M(selfheal.cluster.membership) would first confirm is
-    reported with the reason C(unconfirmed).
+  - Compares a cluster with its source, such as DNS or Kubernetes, and changes nothing. If a cluster file defines the
+    topology, give only its name in O(topology). Most plays need only two keys of the result.
+  - RV(nodes) has one record for each node that is listed or is a member, with its C(name), C(address), inventory
+    C(host), C(state) and C(problem). A healthy node's state is V(member), and a crashed node's is V(down).
+    R(Use the diff,ansible_collections.selfheal.cluster.docsite.diff) has plays that act on the records.
+  - RV(verdict) is the cluster's health in one word, the first of the following that applies.
+  - V(discovery_failed) - the source cannot be read. The task fails.
+  - V(no_node_answers) - none of the queried nodes responded. The task fails.
+  - V(empty) - the source lists no nodes.
+  - V(partitioned) - the members of one cluster disagree about its membership.
+  - V(no_quorum) - too few voters can reach each other.
+  - V(split) - the ready nodes form several groups (islands) with no link between them.
+  - V(changing) - a change is in progress, such as a deploy or the delay before a removal. It also applies if most
+    listed nodes are unready and outside the cluster, and no stored state shows since when.
+  - V(not_whole) - a node is V(down), V(apart), V(unreachable) or V(unusable), a step is outstanding or was refused, or
+    the source was read only in part. An unready node counts if it was a member and is down, or after 10 minutes.
+  - V(whole) - the cluster is healthy, and matches the source apart from its guests.
 extends_documentation_fragment:
   - selfheal.cluster.discovery
   - selfheal.cluster.membership
@@ -52,6 +62,10 @@ options:
     description: Whether to return all RV(views) of more than 50 members.
     type: bool
     default: false
+notes:
+  - A failed task returns only C(msg), RV(verdict) and RV(failed_on), because Ansible prints its whole result. It returns
+    all keys if the play can read them, as with C(ignore_errors) and C(register), C(failed_when) or C(rescue), and with
+    C(-v).
 seealso:
   - module: selfheal.cluster.membership
   - module: selfheal.cluster.nodes_info
@@ -61,11 +75,20 @@ EXAMPLES = r"""
 - name: Read the topology chat, which a cluster file defines
   selfheal.cluster.membership_info:
     topology: chat
-  register: chat_health
+  register: cluster
 
-- name: Show the links between its nodes
+- name: Start the nodes that are down
+  ansible.builtin.service:
+    name: chat
+    state: started
+  delegate_to: "{{ item.host }}"
+  loop: "{{ cluster.nodes | selectattr('state', 'eq', 'down') | selectattr('host') }}"
+  run_once: true
+
+- name: Show what is wrong with each node
   ansible.builtin.debug:
-    var: chat_health.picture
+    msg: "{{ cluster.nodes | selectattr('problem') | map(attribute='problem.message') }}"
+  when: cluster.verdict != 'whole'
 
 - name: Fail if a cluster is split, without a cluster file
   selfheal.cluster.membership_info:
@@ -80,10 +103,65 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+nodes:
+  description: One record for each node that is listed or is a member, sorted by name.
+  returned: always
+  type: list
+  elements: dict
+  version_added: 4.0.0
+  contains:
+    name:
+      description: The node's name in the cluster.
+      type: str
+    address:
+      description: The host name or IP address at which the node is reached, or null.
+      type: str
+    host:
+      description: The inventory host on which the node runs. It is null unless exactly one host has the node's name or
+        address, and for a pod. With C(async), only the strategy V(inventory) sets it.
+      type: str
+    pod:
+      description: The node's pod, or null.
+      type: str
+    listed:
+      description: Whether the source lists the node, or null if that could not be read.
+      type: bool
+    member:
+      description: Whether the node is in the member list, or in a mesh in the main island. Null if no node responded.
+      type: bool
+    state:
+      description:
+        - V(member) - runs, and is a full member with all its links.
+        - V(joining) - is starting, or is catching up with the cluster.
+        - V(apart) - runs, but is outside the cluster or lacks links.
+        - V(down) - is listed, and is not running as far as the run can tell.
+        - V(unreachable) - does not respond, but may be running.
+        - V(unusable) - responds, but cannot be used, as with a wrong cookie.
+        - V(maintenance) - was stopped on purpose, under M(selfheal.cluster.maintenance).
+        - V(leaving) - is terminating, or is a member that the source no longer lists.
+        - V(removed) - was pruned by this run.
+        - V(guest) - runs as a member, but was never seen listed.
+        - V(kept) - is not listed, and the policy protects it or its scope excludes it.
+        - V(unknown) - has not been queried.
+      type: str
+    since:
+      description: When the state began, in UTC, or null if the stored state does not show that.
+      type: str
+    action:
+      description: V(connect), V(prune) or null. It is what M(selfheal.cluster.membership) did, or else would do.
+      type: str
+    problem:
+      description: The C(code) and the C(message) of the finding that explains the state, or null.
+      type: dict
+  sample:
+    - {name: chat@10.0.0.2, address: 10.0.0.2, host: web2, pod: null, listed: true, member: false, state: down,
+       since: "2026-11-22T14:03:07Z", action: null, problem: {code: not_running, message: chat@10.0.0.2 is not running}}
 verdict:
-  description: See RV(selfheal.cluster.membership#module:verdict).
+  description: The cluster's health in one word, from the list at the top of this page. It is null if the run ended
+    before it read the cluster.
   returned: always
   type: str
+  sample: whole
 missing:
   description:
     - The listed nodes that are not connected members, without terminating ones. It is empty if the discovery failed.
@@ -108,6 +186,7 @@ members:
   returned: always
   type: list
   elements: str
+  sample: [chat@10.0.0.1, chat@10.0.0.2]
 findings:
   description:
     - The problems that the run found, as data. Nodes that have the same problem share one entry.
@@ -304,7 +383,8 @@ story:
           good: false
 plan:
   description:
-    - The actions that would reconcile the cluster, including the refused ones.
+    - The actions that would reconcile the cluster, including the refused ones. A prune that
+      M(selfheal.cluster.membership) would first confirm with further discoveries has the reason C(unconfirmed).
     - C(operation) is the change of the member table, or V(none) in a mesh. With etcd it is V(add_learner), V(promote),
       V(update_peer_url) or V(remove). With RabbitMQ it is V(join), V(add_replica) or V(forget). With Redis Cluster it
       is V(meet), V(add_slots), V(replicate), V(migrate_slots), V(finish_migration), V(failover), V(drain) or V(forget).
@@ -426,7 +506,7 @@ unreachable_nodes:
   sample:
     chat@10.0.0.9: "connection refused at 10.0.0.9:4369 (epmd)"
 verdict_reasons:
-  description: Every value of RV(verdict) that applies, in the order given there.
+  description: Every value of RV(verdict) that applies, in the order of the list at the top.
   returned: always
   type: list
   elements: str
