@@ -232,11 +232,8 @@ members:
   elements: str
   sample: [chat@10.0.0.1, chat@10.0.0.2]
 findings:
-  description:
-    - The problems that the run found. Test their C(code) and C(nodes), and show their C(message), which includes the
-      C(remedy). RV(selfheal.cluster.membership_info#module:findings) has the other keys.
-    - Common codes are V(not_running), V(connect_timeout), V(login_failed) for a wrong cookie, V(discovery_partial), and
-      V(not_yet) for a prune that waits.
+  description: The problems that the run found, also those of no single node. Test their C(code) and C(nodes), and show
+    their C(message). See RV(selfheal.cluster.membership_info#module:findings).
   returned: always
   type: list
   elements: dict

@@ -63,9 +63,9 @@ options:
     type: bool
     default: false
 notes:
-  - A failed task returns only C(msg), RV(verdict) and RV(failed_on), because Ansible prints its whole result. It returns
-    all keys if the play can read them, as with C(ignore_errors) and C(register), C(failed_when) or C(rescue), and with
-    C(-v).
+  - A failed task returns only C(msg), RV(verdict) and RV(failed_on), because Ansible prints its whole result. It
+    returns all keys if the play can read them, as with C(ignore_errors) and C(register), C(failed_when) or C(rescue),
+    and with C(-v).
 seealso:
   - module: selfheal.cluster.membership
   - module: selfheal.cluster.nodes_info
