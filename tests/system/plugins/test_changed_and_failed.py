@@ -10,6 +10,7 @@ import pytest
 
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.ansible.inventories import write
+from tests.harness.docs.reference import PLUGINS, result_keys
 from tests.harness.erlang.beam import Beam, beams, is_whole, join, static_mesh
 
 MEMBERSHIP, INFO = "selfheal.cluster.membership", "selfheal.cluster.membership_info"
@@ -72,6 +73,21 @@ def test_merged_island_and_pruned_node_notify_their_hosts(ansible: Ansible) -> N
         write(ansible.home, {"chat": static_mesh(nodes[:4], policy={"scope": ["app@*"], "confirmation_interval": 0.1})})
         removes = {MEMBERSHIP: {"topology": "chat", "remove": [nodes[4].name]}}
         assert _handled(_play(ansible, nodes, {"tasks": [HEAL | removes]}).ok()) == ["web5"]
+
+
+def test_role_and_playbook_leave_hosts_and_no_private_key_in_converge_result(ansible: Ansible) -> None:
+    show = {"debug": {"msg": "{{ converge_result }}"}}
+    with beams(2) as nodes:
+        nodes[1].kill()
+        write(ansible.home, {"chat": static_mesh(nodes)}, topology_hosts=True)
+        status = {"import_playbook": "selfheal.cluster.status"}
+        later = {"hosts": "chat", "gather_facts": False, "tasks": [show]}
+        runs = [_play(ansible, nodes, {"tasks": [ROLE, show]})]
+        runs.append(ansible.playbook([status, later], "-i", "hosts", "-i", "app.cluster.yml"))
+    for run in runs:
+        result = run.ok().results[-1]["result"]["msg"]
+        assert [one["host"] for one in result["nodes"]] == ["web1", "web2"]
+        assert {f"findings.{key}" for key in result["findings"][0]} <= result_keys(PLUGINS / "modules/membership.py")
 
 
 def test_failed_task_prints_its_cause_and_keeps_the_keys_that_the_play_can_read(ansible: Ansible) -> None:

@@ -51,7 +51,8 @@ def test_verdict_listed_in_fail_on_fails_the_task_but_still_returns_the_result(
     ansible: Ansible, keywords: dict[str, Any]
 ) -> None:
     def task(module: str, nodes: Sequence[Beam], *words: str) -> Any:
-        tasks = [{module: topology(nodes, fail_on=words), **keywords}]
+        tasks = [{module: topology(nodes, fail_on=words), "register": "done", **keywords}]
+        tasks[0]["ignore_errors"] = True
         return ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}])
 
     with beams(2) as nodes:
@@ -64,8 +65,8 @@ def test_verdict_listed_in_fail_on_fails_the_task_but_still_returns_the_result(
         assert info["msg"] == "topology 'chat': fail_on: the verdict is split, and the verdict not_whole also applies"
         assert (info["failed_on"], len(info["islands"])) == (["not_whole"], 2)
 
-        done = task(MEMBERSHIP, nodes, "split").ok().of("localhost", MEMBERSHIP)
-        assert (done["verdict"], "failed_on" in done) == ("whole", False)
+        done = task(MEMBERSHIP, nodes, "split").of("localhost", MEMBERSHIP)
+        assert (done["verdict"], "failed_on" in done, "msg" in done) == ("whole", False, False)
 
 
 @pytest.mark.long
