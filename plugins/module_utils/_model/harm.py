@@ -6,7 +6,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from .findings import Finding
+from .findings import Finding, Refusal
 from .plan import Action
 
 SILENT = "silent"
@@ -103,10 +103,13 @@ class Hold(NamedTuple):
     def covers(self, step: StepKey) -> bool:
         return (self.kind, self.operation) == (step.kind, step.operation) and step.node in self.nodes
 
+    @property
+    def refusal(self) -> Refusal:
+        return Refusal.from_template("planner.held", since=self.since, loss=self.loss, until=self.until)
+
 
 class HoldStatus(NamedTuple):
-    """A hold as the planner sees it. ``is_due``: whether its time is over. ``detail``: the text of its refusals."""
+    """A hold as the planner sees it. ``is_due``: whether its time is over."""
 
     hold: Hold
     is_due: bool
-    detail: str

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, fields, replace
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
+from .findings import Refusal
 from .nodes import Discovery
 
 SECONDS_PER_DAY = 86400
@@ -46,8 +47,8 @@ class AbsenceEvidence:
     ``pods``: maps member IDs to the pods in which these members ran, or to nothing if they ran elsewhere.
     ``old_side``: the former members that run apart, and that ``policy.handover_for`` links to the listed nodes.
     ``returned``: the running members that a run has disconnected, and that are back.
-    ``of_other_lists``: in a schedule, the nodes that only other lists have had, with the explanation for users.
-    ``restarted``: the nodes whose delay a schedule keeps restarting, with the explanation for users.
+    ``of_other_lists``: in a schedule, the nodes that only other lists have had, with the run that listed each.
+    ``restarted``: the nodes whose delay a schedule keeps restarting, with their refusals.
     ``only_generated``: with written and generated sources, the members that only a generated source has listed.
     ``never_listed``: the members that a schedule has seen running, and that its frozen list may simply not know.
     ``once_listed``: the members that the source has listed and now omits.
@@ -56,7 +57,8 @@ class AbsenceEvidence:
     ``last_poll_age``: the seconds since the last answer that counted as a poll.
     ``omissions``: for each unlisted member, how many polls in a row have omitted it. None unless a cache matters.
     ``stale``: a message set if each answer of this round may be an expired record from a DNS cache.
-    ``clock``: a function that formats an age in seconds as a time. None if polls are not stored between runs.
+    ``clock``: a function that converts an age in seconds to a Unix time. None if polls are not stored between runs.
+    ``interval``: the seconds between the runs of a working schedule that uses the state, or 0.
     ``state_problem``: why the state is unusable, if it is.
     ``no_timers``: why later runs cannot continue this run's timers, if that must be fixed before they can be of use.
     """
@@ -66,7 +68,7 @@ class AbsenceEvidence:
     elapsed: Mapping[str, float] = frozendict()
     claimed: Mapping[str, str] = frozendict()
     known: Mapping[str, str] = frozendict()
-    clock: Callable[[float], str] | None = field(default=None, repr=False, compare=False)
+    clock: Callable[[float], float] | None = field(default=None, repr=False, compare=False)
     state_problem: str = ""
     no_timers: str = ""
     ran_on: Mapping[str, str] = frozendict()
@@ -78,12 +80,13 @@ class AbsenceEvidence:
     last_poll_age: float = 0.0
     omissions: Mapping[str, int] | None = None
     stale: str = ""
+    interval: float = 0.0
     once_listed: frozenset[str] = frozenset()
     aliases: Mapping[str, frozenset[str]] = frozendict()
     pods: Mapping[str, str] = frozendict()
     claimed_before_edit: frozenset[str] = frozenset()
     of_other_lists: Mapping[str, str] = frozendict()
-    restarted: Mapping[str, str] = frozendict()
+    restarted: Mapping[str, Refusal] = frozendict()
     only_generated: frozenset[str] = frozenset()
 
     def seconds_absent(self, name: str) -> float:

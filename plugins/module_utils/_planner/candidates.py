@@ -3,12 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the members that the source does not list. ``prune.py`` decides whether each may be pruned."""
 
+from .._model.findings import Fact, Refusal
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Action
 from .._model.policy import Policy
 from .._model.reasons import Reason
-from .._rules.base import Rules
+from .._rules.base import Rules, refuse_prune_for
 from .protection import is_protected
 
 OVERRIDABLE_REFUSALS = (
@@ -51,18 +52,18 @@ def prune_candidates(discovery: Discovery, observation: Observation, policy: Pol
 def keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Action | None:
     names = observation.member_aliases(name)
     if policy.scope and not policy.is_member_in_scope(*names):
-        return Action(
-            KEEP, name, Reason.OUT_OF_SCOPE, detail=f"the member is outside policy.scope ({', '.join(policy.scope)})"
-        )
+        return keep(name, "planner.out_of_scope", patterns=", ".join(policy.scope))
     if any(is_protected(own, policy) for own in names):
-        return Action(
-            KEEP, name, Reason.PROTECTED, detail=f"the member matches policy.protect ({', '.join(policy.protect)})"
-        )
+        return keep(name, "planner.protected", patterns=", ".join(policy.protect))
     if observation.member_table and observation.member_table.is_self_managed:
-        return Action(KEEP, name, Reason.OUT_OF_SCOPE, detail="the system manages its member list itself")
+        return keep(name, "planner.out_of_scope.self_managed")
     if name in observation.views and observation.views[name].stopping:
-        return Action(KEEP, name, Reason.TERMINATING, detail="the member reports that it is stopping")
+        return keep(name, "planner.terminating.unlisted")
     return None
+
+
+def keep(name: str, template: str, **facts: Fact) -> Action:
+    return refuse_prune_for(name, Refusal.from_template(template, **facts))._replace(kind=KEEP, refused=None)
 
 
 def may_prune_running_members(policy: Policy, rules: Rules) -> bool:

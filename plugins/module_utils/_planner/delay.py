@@ -10,24 +10,27 @@ one wrong answer. Without a delay, ``policy.confirmations`` polls show that, and
 from math import ceil
 
 from .._model.findings import Refusal
+from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
 from .absence import MIN_INTERVALS
 from .evidence import MIN_QUERY_GAP
 
-_NEEDS_STATE = (
-    "removing a member from a member table requires a state directory. Give the topology a name, or set the option "
-    "memory to a directory"
-)
-_KEEP_STATE = "To keep one, give the task a name in the option topology, or set memory to a directory"
+_refuse = Refusal.from_template
+
+_RUN_TIME = 5.0
+"""The seconds by which a scheduled run may be late, or may take to reach its prune."""
 
 
-def refuse_until_due(name: str, observation: Observation, policy: Policy, absence: AbsenceEvidence) -> Refusal | None:
+def refuse_until_due(
+    name: str, discovery: Discovery, observation: Observation, policy: Policy, absence: AbsenceEvidence
+) -> Refusal | None:
     """Return a refusal unless the member's absence has lasted long enough."""
     if observation.member_table and not absence.clock:
         # Without stored state, a later run would also not know about a removal whose outcome is unknown.
-        return Refusal(absence.state_problem or _NEEDS_STATE, Reason.NO_MEMORY)
+        problem = absence.state_problem
+        return _refuse("planner.no_memory.unusable", problem=problem) if problem else _refuse("planner.no_memory")
     if policy.remove is not None:
         return None
     is_running = name in observation.responding_or_linked_nodes
@@ -51,18 +54,31 @@ def refuse_until_due(name: str, observation: Observation, policy: Policy, absenc
     if refusal or not absence.clock:
         return refusal
     if listed_as in absence.restarted:
-        return Refusal(absence.restarted[listed_as], Reason.NOT_YET)
-    entry = observation.member_table.by_name.get(name) if observation.member_table else None
-    state = "lost" if entry and entry.lost else "missing"  # the source may still list the node of a lost member
-    since = (
-        f"{state} since {absence.clock(absence.elapsed[listed_as])}" if listed_as in absence.elapsed else "not listed"
-    )
-    since += " and stopped later" if has_stopped else ""
+        return absence.restarted[listed_as]
     wait = max(remaining, polls * absence.cached_for)
     gap, polls, wait = ceil(wait / polls), polls + first, wait + first * absence.cached_for
-    due = absence.clock(min(absence.last_poll_age, absence.cached_for) - wait)
-    how = f"{polls} more runs at least {gap} s apart" if polls > 1 else f"1 more run, in {gap} s or later"
-    return Refusal(f"{since}, can be pruned at {due}, after {how}", Reason.NOT_YET)
+    refusal = _refuse(
+        "planner.not_yet",
+        source="DNS" if discovery.answers and not discovery.listings else "the source",
+        since=round(absence.clock(absence.elapsed[listed_as])) if listed_as in absence.elapsed else None,
+        has_stopped=has_stopped,
+        is_mesh=not observation.member_table,
+        due=ceil(absence.clock(min(absence.last_poll_age, absence.cached_for) - wait)),
+        runs=polls,
+        gap=gap,
+    )
+    if observation.member_table:  # its rules may still refuse, so there is no promise
+        entry = observation.member_table.by_name.get(name)
+        return _refuse("planner.not_yet.lost", **refusal.facts) if entry and entry.lost else refusal
+    if not absence.interval:
+        return refusal
+    latest = polls * (gap + absence.interval + _RUN_TIME)
+    if needed:
+        # A run counts as a poll once the cache has expired, and a long gap between polls counts only in part.
+        step = (absence.cached_for // absence.interval + 1) * (absence.interval + _RUN_TIME)
+        stretch = max(1.0, step * MIN_INTERVALS / max(policy.absent_for_live, needed))
+        latest = min(latest, remaining * stretch + (1 + first) * step)
+    return _refuse("planner.not_yet.scheduled", by=ceil(absence.clock(-latest)), **refusal.facts)
 
 
 def _count_missing_polls(name: str, policy: Policy, absence: AbsenceEvidence) -> int:
@@ -71,21 +87,11 @@ def _count_missing_polls(name: str, policy: Policy, absence: AbsenceEvidence) ->
 
 def _refuse_without_timers(missing: float, needed: float, absence: AbsenceEvidence) -> Refusal | None:
     if absence.no_timers:
-        detail = f"policy.absent_for requires {needed:.0f} s of absence, which cannot be counted: {absence.no_timers}"
-        return Refusal(detail, Reason.NO_MEMORY)
-    detail = (
-        f"the member has been absent for {missing:.0f} s of the {needed:.0f} s that policy.absent_for requires. This "
-        f"run keeps no state, so the absence timer restarts with each run. {_KEEP_STATE}. A loop also works, if its "
-        "duration covers policy.absent_for and at least four discoveries. If every answer of the source lists all "
-        "nodes, set policy.absent_for: 0"
-    )
-    return None if absence.clock else Refusal(detail, Reason.NOT_YET)
+        return _refuse("planner.no_memory.delay", needed=needed, problem=absence.no_timers)
+    return None if absence.clock else _refuse("planner.not_yet.no_state", missing=missing, needed=needed)
 
 
 def _refuse_without_stored_polls(absence: AbsenceEvidence) -> Refusal | None:
-    cached = "the repeated DNS answer may come from a cache, so only a later answer can confirm the removal"
-    one_answer = "To trust one answer, set policy.confirmations: 1"
     if absence.no_timers:
-        return Refusal(f"{cached}, and none can be counted: {absence.no_timers}. {one_answer}", Reason.NO_MEMORY)
-    detail = f"{cached}. This run keeps no state for the next run. {_KEEP_STATE}. {one_answer}"
-    return None if absence.clock else Refusal(detail, Reason.NOT_YET)
+        return _refuse("planner.no_memory.cached", problem=absence.no_timers)
+    return None if absence.clock else _refuse("planner.not_yet.cached")

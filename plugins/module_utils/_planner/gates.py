@@ -6,15 +6,12 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from .._model.findings import Fact, Refusal
 from .._model.harm import BrokenPath, HoldStatus, StepKey
-from .._model.plan import CONNECT, PRUNE, REFUSE, Action
+from .._model.plan import CONNECT, PRUNE, Action
+from .._model.policy import REJOIN_WINDOW, format_minutes
 from .._model.reasons import Reason
-
-_LINKS_LOST_AGAIN = (
-    "the node was connected recently and has lost links again, so some members probably reject it. Check that "
-    "cookies or keys match on all members. A later run will retry"
-)
-_NOT_THE_KNOWN_CLUSTER = "this is not the cluster that earlier runs saw, and policy.allow_new_cluster is not set"
+from .._rules.base import refuse_connect_for
 
 
 @dataclass(frozen=True)
@@ -32,7 +29,7 @@ class ChangeBlockers:
     ``holds``: the steps that did harm.
     ``broken_paths``: the pairs of nodes that cannot reach each other, and so must not be linked.
     ``dispute``: set while the lists of a schedule's pods differ. No member is pruned then.
-    ``withheld``: a message for each listed node that another list has dropped, and that is not added again.
+    ``withheld``: a refusal for each listed node that another list has dropped, and that is not added again.
     """
 
     paused: str | None
@@ -46,7 +43,7 @@ class ChangeBlockers:
     holds: Sequence[HoldStatus]
     broken_paths: Sequence[BrokenPath]
     dispute: str
-    withheld: Mapping[str, str]
+    withheld: Mapping[str, Refusal]
 
     @property
     def may_settle_pending_change(self) -> bool:
@@ -54,38 +51,52 @@ class ChangeBlockers:
         return not (self.paused or self.out_of_reach or self.new_cluster)
 
     def refuse_to_add_back(self, name: str) -> Action:
-        return Action(REFUSE, name, Reason.SUPERSEDED, refused=CONNECT, detail=self.withheld[name])
+        return refuse_connect_for(name, self.withheld[name])
+
+    def find_hold(self, action: Action) -> Refusal | None:
+        """Return the refusal of the hold that covers the action, which must have its operation."""
+        step = StepKey(action.kind, action.node, action.operation_name)
+        return next(
+            (hold.refusal for hold, is_due in self.holds if not (is_due or hold.mesh) and hold.covers(step)), None
+        )
 
     def refuse_action_if_held(self, action: Action) -> Action:
-        """Return a refusal if a hold covers the action, which must have its operation. Otherwise return the action."""
-        for hold, is_due, detail in self.holds:
-            if not (is_due or hold.mesh) and hold.covers(StepKey(action.kind, action.node, action.operation_name)):
-                return Action(REFUSE, action.node, Reason.HELD, None, action.kind, detail, operation=action.operation)
-        return action
+        refusal = self.find_hold(action)
+        return _refuse(action, refusal)._replace(operation=action.operation) if refusal else action
 
     def refuse_action_if_blocked(self, action: Action) -> Action:
         """Return the action unchanged, or a refusal if one of the blocking conditions applies to it."""
         if self.paused and self.is_mesh and action.reason == Reason.NOT_YET:  # a table's refusal lists all obstacles
-            return action._replace(detail=f"the member stays for its delay, and until the pause ends: {self.paused}")
+            return with_explanation(action, "planner.not_yet.paused", pause=self.paused)
         if action.kind not in (CONNECT, PRUNE):
             return action
         if action.kind == CONNECT and action.node in self.withheld and action.reason != Reason.REPAIR:
             return self.refuse_to_add_back(action.node)
         if self.paused:
-            return Action(REFUSE, action.node, Reason.PAUSED, refused=action.kind, detail=self.paused)
+            return _refuse(action, Refusal.from_template("planner.paused", pause=self.paused))
         if self.out_of_reach and (action.kind == PRUNE or not self.is_mesh):
-            return Action(REFUSE, action.node, Reason.NO_MEMORY, refused=action.kind, detail=self.out_of_reach)
+            return _refuse(action, Refusal(self.out_of_reach, Reason.NO_MEMORY))
         if self.table_maintenance:
-            return Action(REFUSE, action.node, Reason.MAINTENANCE, refused=action.kind, detail=self.table_maintenance)
+            return _refuse(action, Refusal(self.table_maintenance, Reason.MAINTENANCE))
         if self.new_cluster:
-            return Action(REFUSE, action.node, Reason.NEW_CLUSTER, refused=action.kind, detail=_NOT_THE_KNOWN_CLUSTER)
+            return _refuse(action, Refusal.from_template("planner.new_cluster"))
         if self.pending_change:
-            return Action(REFUSE, action.node, Reason.UNKNOWN, refused=action.kind, detail=self.pending_change)
+            return _refuse(action, Refusal(self.pending_change, Reason.UNKNOWN))
         # A disconnected node may just have restarted, so it gets a second attempt, unless that requires a rejoin. After
         # that, some peer is rejecting the node, and each attempt would break the other members' links to it.
         if action.kind == CONNECT and self.recent_connects.get(action.node, 0) >= (1 if action.rejoin else 2):
-            return Action(REFUSE, action.node, Reason.UNSTEADY, refused=CONNECT, detail=_LINKS_LOST_AGAIN)
+            return _refuse(action, Refusal.from_template("planner.unsteady", window=format_minutes(REJOIN_WINDOW)))
         return action
+
+
+def _refuse(action: Action, refusal: Refusal) -> Action:
+    return refuse_connect_for(action.node, refusal)._replace(refused=action.kind)
+
+
+def with_explanation(action: Action, template: str, **facts: Fact) -> Action:
+    """Return the refused action with another message, and the same reason."""
+    explained = refuse_connect_for(action.node, Refusal.from_template(template, code=action.reason, **facts))
+    return action._replace(detail=explained.detail, finding=explained.finding)
 
 
 NO_STORED_STATE = ChangeBlockers(

@@ -17,8 +17,10 @@ from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
-from .._rules.base import Rules
+from .._rules.base import Rules, refuse_prune_for
 from .candidates import OVERRIDABLE_REFUSALS, may_prune_running_members
+from .gates import with_explanation
+lazy from .._model.messages.renderer import PLAIN
 lazy from .._rules.doubts import escape_data_name, find_unaccepted
 lazy from .prune import refuse_if_source_lists_minority
 
@@ -63,14 +65,14 @@ def explain_obstacles(
     doubted = refuse_if_source_lists_minority([one.node for one in removals], discovery, observation.member_table)
     stopped = [one for one in removals if one.node not in observation.responding_or_linked_nodes]
     dependents = {one: rules.find_dependent_members(one.node, observation) for one in removals}
-    details, overrides = {}, []
+    explained, overrides = {}, []
     for action in refused:
         trial = _Trial(*inputs, plan_with, given)
         found = trial.find_obstacles(action)
         followers = [one for one in removals if one.node in dependents.get(action, ())]
         if action in removals and action.node in doubted:
             if all(one.reason != Reason.TOO_FEW_DESIRED for one in found):
-                found.append(action._replace(reason=Reason.TOO_FEW_DESIRED, detail=doubted[action.node]))
+                found.append(refuse_prune_for(action.node, doubted[action.node]))
         elif override := trial.build_override(action, followers):
             overrides.append(override)
         elif action in stopped and len(stopped) > 1 and not doubted:
@@ -80,16 +82,16 @@ def explain_obstacles(
             trial.name_members(stopped)
             trial.find_obstacles(action)
             overrides += filter(None, [trial.build_override(action, others)])
-        details[action] = _describe_obstacles(found)
-    actions = (one._replace(detail=details[one]) if one in details else one for one in planned.actions)
+        explained[action] = _with_obstacles(found)
+    actions = (explained.get(one, one) for one in planned.actions)
     # A replica leaves with its primary's command. Its own command would leave the shard without a copy.
     following = {name for names in dependents.values() for name in names}
     return replace(planned, actions=tuple(actions)), [one for one in overrides if not following.issuperset(one.nodes)]
 
 
 def _may_have_override(action: Action, rules: Rules) -> bool:
-    if action.finding or action.refused == CONNECT:
-        return not action.finding and bool(action.doubted)
+    if action.refused == CONNECT:
+        return bool(action.doubted)
     return action.reason == Reason.PRUNE_LIVE or not rules.is_mesh
 
 
@@ -193,13 +195,18 @@ class _Trial:
         return False
 
 
-def _describe_obstacles(found: Sequence[Action]) -> str:
-    """Return the text of a refusal with these obstacles. How to keep the data comes first."""
+def _with_obstacles(found: Sequence[Action]) -> Action:
+    """Return the first refusal, with all these obstacles in its message. How to keep the data comes first."""
     if len(found) == 1:
-        return found[0].detail
+        return found[0]
     ordered = sorted(found, key=lambda one: one.reason != Reason.LAST_COPY)
-    texts = [
-        f"({number}) {one.reason}: {_DELAY if one.reason == Reason.NOT_YET else one.detail}"
-        for number, one in enumerate(ordered, 1)
-    ]
-    return f"there are {len(found)} obstacles. {'. '.join(texts)}"
+    text = ". ".join(f"({number}) {one.reason}: {_describe_obstacle(one)}" for number, one in enumerate(ordered, 1))
+    is_stuck = any(one.reason not in OVERRIDABLE_REFUSALS for one in found)
+    return with_explanation(found[0], "planner.obstacles", count=len(found), obstacles=text, is_stuck=is_stuck)
+
+
+def _describe_obstacle(refusal: Action) -> str:
+    if refusal.reason == Reason.NOT_YET:
+        return _DELAY
+    one = refusal.finding
+    return ". ".join(filter(None, (one.cause, PLAIN.advice(one)))) if one and one.template else refusal.detail

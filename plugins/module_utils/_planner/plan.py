@@ -7,13 +7,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from .._model.findings import Refusal
-from .._model.nodes import COMPLETE, FAILED, INCLUDE_NOT_READY, NOT_READY, READY, TERMINATING, Discovery
+from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Discovery
 from .._model.observation import Observation, without_other_applications
-from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
+from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules, describe_wait_for_silent_members, refuse_connect_for
-from .candidates import undesired_members
+from .candidates import keep, undesired_members
 from .gates import ChangeBlockers
 from .other_membership import compare_member_lists, describe_embedded_database_faults, refuse_harmful_connects
 from .protection import is_protected, with_placed_entries
@@ -106,21 +106,9 @@ def _plan_connects(
     for node in sorted(discovery.nodes, key=lambda node: node.name):
         view = observation.views.get(node.name)
         if node.state == TERMINATING or (view and view.stopping):
-            yield Action(
-                KEEP,
-                node.name,
-                Reason.TERMINATING,
-                detail="the node is shutting down, so it is neither connected nor pruned",
-            )
+            yield keep(node.name, "planner.terminating")
         elif node.state == NOT_READY and not policy.connects_if_not_ready(node.name, discovery):
-            yield Action(
-                KEEP,
-                node.name,
-                Reason.NOT_READY,
-                detail=(
-                    f"the node is not ready, so it is neither connected nor pruned. To connect it, {INCLUDE_NOT_READY}"
-                ),
-            )
+            yield keep(node.name, "planner.not_ready")
         else:
             wanted.add(node.name)
     if not wanted.isdisjoint(observation.views):
@@ -149,8 +137,8 @@ def _find_held_actions(
     actions: Iterable[Action], observation: Observation, rules: Rules, gates: ChangeBlockers
 ) -> dict[str, Refusal]:
     """Return the refusal for each node whose action is held."""
-    checked = map(gates.refuse_action_if_held, rules.label_actions_with_operations(actions, observation))
-    return {one.node: Refusal(one.detail, one.reason) for one in checked if one.reason == Reason.HELD}
+    labelled = rules.label_actions_with_operations(actions, observation)
+    return {one.node: refusal for one in labelled if (refusal := gates.find_hold(one))}
 
 
 def _describe_health_problems(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:

@@ -12,28 +12,22 @@ from .._model.member_table import DEAD, RUNS, MemberTable
 from .._model.names import has_port, spelling_insensitive_key
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
-from .._model.plan import KEEP, PRUNE, REFUSE, Action
+from .._model.plan import KEEP, PRUNE, Action
 from .._model.policy import PRUNE_WINDOW, AbsenceEvidence, Policy, format_minutes
 from .._model.reasons import Reason
 from .._rules.base import Rules, refuse_prune_for
-from .candidates import keep_if_exempt, may_prune_running_members, undesired_members
+from .candidates import keep, keep_if_exempt, may_prune_running_members, undesired_members
 from .delay import refuse_until_due
+from .gates import with_explanation
 from .other_membership import is_in_database, why_disconnect_is_unsafe
+
+_refuse = Refusal.from_template
 
 _DELETE_DATABASE_ADVICE = (
     ". Delete the member's database before you start it again, or it will rejoin the cluster by itself"
 )
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET, Reason.UNCONFIRMED)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
-_DRAINING = (
-    "the node has left the source and is still linked, and the policy keeps it. In a scale-down, let it stop. If it "
-    "should stay, check the source"
-)
-_LIST_MAY_BE_OLD = (
-    "the member is still running, and a written list may be out of date. If a colleague has added the member, update "
-    "your list"
-)
-_NO_TIME = "unless it stops by itself, the member will also stay after the delay"
 _MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
 """The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
 _LONGEST_DRAIN = 3600.0
@@ -66,12 +60,15 @@ def prune_actions(
     aliases = AliasIndex(node for node in discovery.nodes if node.name in unidentified)
     guests = _find_guests(discovery, observation, policy, rules, absence)
     for name in undesired:
+        if stays := keep_if_exempt(name, observation, policy) or (
+            name in guests and _keep_guest(name, discovery, absence)
+        ):
+            yield stays
+            continue
         verdict = (
-            keep_if_exempt(name, observation, policy)
-            or (_keep_guest(name, discovery, absence) if name in guests else None)
-            or _keep_during_handover(name, policy, absence)
+            _refuse_during_handover(name, policy, absence)
             or _refuse_unless_named(name, observation, policy)
-            or (_refuse_prune(name, kept[name].code, kept[name].cause) if name in kept else None)
+            or kept.get(name)
             or _refuse_if_absence_unproven(
                 observation.name_in_source(name, absence.known), name, discovery, policy, absence
             )
@@ -82,12 +79,13 @@ def prune_actions(
             )
             or _refuse_if_list_may_be_old(name, discovery, observation, policy, absence)
         )
-        if not verdict and (early := refuse_until_due(name, observation, policy, absence)):
+        if not verdict and (early := refuse_until_due(name, discovery, observation, policy, absence)):
             # The delay is still the reason, because the old nodes of a deploy stop by themselves.
             later = early.code == Reason.NOT_YET and _refuse_unless_approved(name, discovery, observation, policy)
-            verdict = _refuse_prune(name, early.code, f"{_NO_TIME}: {later.detail}" if later else early.cause)
-        if verdict and verdict.reason not in _TEMPORARY_REFUSALS:
-            yield verdict
+            verdict = replace(later.with_facts(is_early=True), code=early.code) if later else early
+        if verdict and verdict.code not in _TEMPORARY_REFUSALS:
+            action = refuse_prune_for(name, verdict)
+            yield action._replace(kind=KEEP, refused=None) if verdict.code == Reason.HANDOVER else action
         else:
             candidates.append((name, verdict or _refuse_unless_approved(name, discovery, observation, policy)))
     replaced = frozenset(name for name, _why in candidates if _is_replaced(name, observation, rules, absence))
@@ -107,19 +105,10 @@ def prune_actions(
     leaving = frozenset(confirmed).difference(name for name, verdict in candidates if verdict or name in too_few)
     why = f"the source does not list the member{_DELETE_DATABASE_ADVICE if rules.comes_back else ''}"
     for name, verdict in candidates:
-        if name in too_few:
-            yield _refuse_prune(name, Reason.TOO_FEW_DESIRED, too_few[name])
-        elif limit_refusal:
-            yield _refuse_prune(name, limit_refusal.code, limit_refusal.cause)
-        elif verdict:
-            yield verdict
+        if refusal := too_few.get(name) or limit_refusal or verdict:
+            yield refuse_prune_for(name, refusal)
         elif name not in leaving:
-            needed = f"the member must be absent from {policy.confirmations} complete discoveries in a row"
-            yield _refuse_prune(
-                name,
-                Reason.UNCONFIRMED,
-                f"{needed} (policy.confirmations). A converge run repeats the discovery to confirm this",
-            )
+            yield refuse_prune_for(name, _refuse("planner.unconfirmed", confirmations=policy.confirmations))
         else:
             entry = observation.member_table.by_name.get(name) if observation.member_table else None
             cause = "driver_config.lost has the member" if entry and entry.lost else why
@@ -146,7 +135,7 @@ def mark_if_draining(
     if absent >= max(drain, policy.absent_for_live):
         return action
     if action.reason != Reason.NOT_YET and discovery.may_generate(action.node):
-        return action._replace(is_draining=True, is_scale_down=True, detail=_DRAINING)
+        return with_explanation(action, "planner.draining")._replace(is_draining=True, is_scale_down=True)
     return action._replace(is_draining=True)
 
 
@@ -164,117 +153,75 @@ def _find_guests(
 
 def _keep_guest(name: str, discovery: Discovery, absence: AbsenceEvidence) -> Action:
     if absence.no_timers or not absence.clock:
-        detail = (
-            "the node runs, and no state shows that the source has ever listed it, so it stays as a guest. If it "
-            "should leave, stop it, or name it in converge_remove (in a module's task, remove). Runs prune a running "
-            "node by themselves if they keep a state (options topology and memory), and have seen the node listed"
-        )
-    else:
-        outdated = "" if discovery.may_generate(name) else "If a colleague has added it, update your node list. "
-        detail = (
-            "the node runs, and no run with this state has seen it in the source, so it stays as a guest. "
-            f"{outdated}If it should leave, stop it, or name it in converge_remove"
-        )
-    return Action(KEEP, name, Reason.GUEST, detail=detail)
+        return keep(name, "planner.guest.no_state")
+    return keep(name, "planner.guest", is_written=not discovery.may_generate(name))
 
 
-def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Action | None:
+def _refuse_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Refusal | None:
     is_endless = name in absence.of_other_lists and name in absence.restarted  # the schedule's list may be old
     if is_endless or absence.elapsed.get(name, 0.0) >= policy.handover_for:
         return None
     if absence.no_timers or not absence.clock:
-        why = absence.no_timers or absence.state_problem or "set the option memory"
-        return _refuse_prune(name, Reason.NO_MEMORY, f"policy.handover_for needs a state that lasts: {why}")
-    detail = f"the member stays linked for {policy.handover_for:.0f} s after it left the source (policy.handover_for)"
-    return Action(KEEP, name, Reason.HANDOVER, detail=detail)
+        return _refuse("planner.no_memory.handover", problem=absence.no_timers or absence.state_problem)
+    return _refuse("planner.handover", seconds=policy.handover_for)
 
 
-def _refuse_unless_named(name: str, observation: Observation, policy: Policy) -> Action | None:
+def _refuse_unless_named(name: str, observation: Observation, policy: Policy) -> Refusal | None:
     if policy.remove is None or observation.member_key(name) in policy.remove:
         return None
-    return _refuse_prune(name, Reason.NOT_NAMED, "this run removes only the members that converge_remove names")
+    return _refuse("planner.not_named")
 
 
 def _refuse_if_absence_unproven(
     listed_as: str, name: str, discovery: Discovery, policy: Policy, absence: AbsenceEvidence
-) -> Action | None:
+) -> Refusal | None:
     """Return a refusal if pruning is off or the source does not prove that the member is gone."""
     if not policy.prune:
-        return refuse_prune_for(name, Refusal.from_template("planner.prune_off"))
+        return _refuse("planner.prune_off")
     if not discovery.authoritative and not policy.prune_unauthoritative:
-        return _refuse_prune(
-            name,
-            Reason.UNAUTHORITATIVE,
-            "this discovery strategy cannot list every node, so the member may still be wanted. To prune anyway, set "
-            "policy.prune_unauthoritative: true",
-        )
+        return _refuse("planner.unauthoritative")
     if not policy.scope:
-        pattern = f"{name.partition('@')[0]}@*" if "@" in name else "web*"
-        advice = f"Set policy.scope to the names that may be pruned, such as {[pattern]}"
-        return _refuse_prune(name, Reason.NO_SCOPE, f"no member may be pruned without a scope. {advice}")
+        return _refuse("planner.no_scope", pattern=f"{name.partition('@')[0]}@*" if "@" in name else "web*")
     if discovery.samples or (absence.samples and policy.remove is None):
-        return _refuse_prune(name, Reason.SAMPLES, absence.samples or "; ".join(discovery.reasons))
+        return Refusal(absence.samples or "; ".join(discovery.reasons), Reason.SAMPLES)
     if discovery.status != COMPLETE:
-        return _refuse_prune(name, Reason.PARTIAL, "pruning waits for a complete discovery")
+        return _refuse("planner.partial")
     if listed_as in absence.claimed and (policy.remove is None or listed_as not in absence.claimed_before_edit):
-        return _refuse_prune(name, Reason.CLAIMED, absence.claimed[listed_as])
+        return Refusal(absence.claimed[listed_as], Reason.CLAIMED)
     if listed_as in absence.of_other_lists and policy.remove is None:
-        return _refuse_prune(name, Reason.SUPERSEDED, absence.of_other_lists[listed_as])
+        return _refuse("state.superseded.prune", by=absence.of_other_lists[listed_as])
     if name in absence.never_listed and policy.remove is None and not policy.prune_unauthoritative:
-        return _refuse_prune(
-            name,
-            Reason.NEVER_LISTED,
-            "the member has run, and no stored node list has had it, so the schedule's copy of the project "
-            "may be outdated. To keep the member, list it and update the schedule. Otherwise approve its removal by "
-            "name (converge_remove)",
-        )
+        return _refuse("planner.never_listed")
     return None
 
 
 def _refuse_if_pod_exists(
     name: str, discovery: Discovery, observation: Observation, policy: Policy, absence: AbsenceEvidence
-) -> Action | None:
+) -> Refusal | None:
     """Refuse the removal of a member whose pod runs or may still start. A table's member could not return."""
     entry = observation.member_table.by_name.get(name) if observation.member_table else None
     if entry and policy.remove is not None:
         return None
     if observation.name_in_source(name, absence.known) in discovery.still_running:
-        return _refuse_prune(
-            name,
-            Reason.STILL_RUNNING,
-            "the source does not list the member, but its pod is still running or starting. Pruning waits until the "
-            "pod has stopped or is deleted",
-        )
+        return _refuse("planner.still_running")
     if not entry or entry.lost or entry.state == RUNS:
         return None
     own = absence.pods.get(entry.id)
     pending = discovery.pending_pods if own is None else discovery.pending_pods & {own}
-    if not pending:
-        return None
-    detail = (
-        f"the pod {min(pending)} is pending, and may start with this member's data. Pruning waits until the "
-        "pod has started or is deleted. If its data is gone, name the member in converge_remove"
-    )
-    return _refuse_prune(name, Reason.STILL_RUNNING, detail)
+    return _refuse("planner.still_running.pending", pod=min(pending)) if pending else None
 
 
 def _refuse_if_back(
     name: str, observation: Observation, policy: Policy, rules: Rules, absence: AbsenceEvidence
-) -> Action | None:
+) -> Refusal | None:
     if name not in absence.returned:
         return None
-    detail = (
-        "the node was disconnected and is back, probably through its application, or a schedule or checkout that "
-        "still lists it. It now stays, because each forced leave disturbs the application. Update any such copy of the "
-        "project, and stop the node, list it in the source, or add it to policy.protect"
+    return _refuse(
+        "planner.reconnects",
+        can_fence=rules.can_fence and not (policy.fence or _find_fragile_library(name, observation)),
+        is_custom="disconnect" not in rules.by_link,
+        forgets=bool(absence.no_timers or not absence.clock),
     )
-    if rules.can_fence and not (policy.fence or _find_fragile_library(name, observation)):
-        detail += ". If it may run alone, with its own singletons, you can also set policy.fence: true"
-    if "disconnect" not in rules.by_link:
-        detail += ". If your disconnect call had no effect, correct it, and name the node in converge_remove"
-    if absence.no_timers or not absence.clock:
-        detail += ". Without a state that lasts (option memory), each new run or loop disconnects it again"
-    return _refuse_prune(name, Reason.RECONNECTS, detail)
 
 
 def _refuse_if_cluster_state_forbids_prune(
@@ -286,52 +233,31 @@ def _refuse_if_cluster_state_forbids_prune(
     other_names: frozenset[str],
     unmatched: Mapping[str, str],
     aliases: AliasIndex,
-) -> Action | None:
+) -> Refusal | None:
     why_not = why_disconnect_is_unsafe(name, observation, rules)
     if why_not:
-        return _refuse_prune(name, Reason.OTHER_MEMBERSHIP, why_not)
-    blocker = rules.why_all_removals_are_blocked(observation)
-    if blocker:
-        return _refuse_prune(name, blocker.code, blocker.cause)
+        return Refusal(why_not, Reason.OTHER_MEMBERSHIP)
+    if blocker := rules.why_all_removals_are_blocked(observation):
+        return Refusal(blocker.cause, blocker.code)
     if name in other_names:
-        return _refuse_prune(
-            name,
-            Reason.OTHER_NAME,
-            "a node that the source lists under another name reports this member's name as its own, so they are "
-            "probably the same node. Check the node's name and address in the source, and any config.node_basename or "
-            "config.mode",
-        )
-    misspelt = _find_alternate_spelling(observation.member_aliases(name), unmatched)
-    if misspelt:
-        return _refuse_prune(
-            name,
-            Reason.OTHER_NAME,
-            f"the source lists {misspelt!r}, which may be a misspelling of this member. Correct that entry",
-        )
-    unidentified = _refuse_if_unreachable_node_matches(name, observation, aliases)
-    if unidentified:
+        return _refuse("planner.other_name")
+    if misspelt := _find_alternate_spelling(observation.member_aliases(name), unmatched):
+        return _refuse("planner.other_name.misspelt", entry=misspelt)
+    if unidentified := _refuse_if_unreachable_node_matches(name, observation, aliases):
         return unidentified
-    unsteady = rules.why_member_may_not_be_removed(name, observation)
-    if unsteady:
-        return refuse_prune_for(name, unsteady)
+    if unsteady := rules.why_member_may_not_be_removed(name, observation):
+        return unsteady
     if name not in observation.responding_or_linked_nodes:
         # For a member table, the rules have already checked that a majority of voters is running and agrees.
         return None if rules.keeps_table else _refuse_without_majority(name, discovery, observation)
     if not may_prune_running_members(policy, rules):
-        cause = _LIST_MAY_BE_OLD if discovery.may_be_written(name) else "the member is still running"
-        detail = f"{cause}. If it should leave, stop it, or allow its removal with policy.prune_live"
-        return _refuse_prune(name, Reason.PRUNE_LIVE, detail)
+        return _refuse("planner.prune_live", is_written=discovery.may_be_written(name))
     if rules.leaves_itself and name not in observation.views:
-        return _refuse_prune(
-            name,
-            Reason.NO_ANSWER,
-            "the member is unreachable, and making the other members disconnect it would break healthy links. "
-            "This clears when it responds or the other members drop it",
-        )
+        return _refuse("planner.no_answer")
     return None
 
 
-def _refuse_if_unreachable_node_matches(name: str, observation: Observation, aliases: AliasIndex) -> Action | None:
+def _refuse_if_unreachable_node_matches(name: str, observation: Observation, aliases: AliasIndex) -> Refusal | None:
     """Refuse to prune a member that the source may list under an address at which the member does not respond.
 
     :param aliases: the aliases of the listed nodes that are unreachable and that no member is linked to.
@@ -347,60 +273,34 @@ def _refuse_if_unreachable_node_matches(name: str, observation: Observation, ali
     alias = aliases.find_match(names)
     if not alias:
         return None
-    detail = (
-        f"the listed node {alias.node.name} is unreachable and may be this member, because its {alias.origin} matches "
-        "the member. The member stays until that node responds. Correct that node's address or "
-        f"{'name' if alias.origin == 'address' else alias.origin} in the source, or remove the node from the source"
-    )
-    return _refuse_prune(
-        name, Reason.UNIDENTIFIED, f"{detail}. {entry.to_remove}" if entry and is_dead and entry.to_remove else detail
-    )
+    field = "name" if alias.origin == "address" else alias.origin
+    remedy = entry.to_remove if entry and is_dead else ""
+    return _refuse("planner.unidentified", entry=alias.node.name, origin=alias.origin, field=field, remedy=remedy)
 
 
 def _refuse_if_list_may_be_old(
     name: str, discovery: Discovery, observation: Observation, policy: Policy, absence: AbsenceEvidence
-) -> Action | None:
+) -> Refusal | None:
     """Refuse the removal of a running member that a written list omits, unless a person has allowed it."""
     is_allowed = policy.prune_live or policy.remove is not None or name not in observation.responding_or_linked_nodes
     is_written = discovery.may_be_written(name) and name not in absence.only_generated
     if is_allowed or not is_written or not (discovery.nodes or policy.allow_empty):  # the limits refuse an empty list
         return None
-    return _refuse_unless_approved(name, discovery, observation, policy) or _refuse_prune(
-        name,
-        Reason.PRUNE_LIVE,
-        f"{_LIST_MAY_BE_OLD}. If it should leave, stop it, or name it in converge_remove (in a module's task, remove)",
-    )
+    return _refuse_unless_approved(name, discovery, observation, policy) or _refuse("planner.prune_live.written")
 
 
-def _refuse_unless_approved(name: str, discovery: Discovery, observation: Observation, policy: Policy) -> Action | None:
+def _refuse_unless_approved(
+    name: str, discovery: Discovery, observation: Observation, policy: Policy
+) -> Refusal | None:
     """Refuse the removal of a running member that is due, if a person has to decide about it."""
     if policy.remove is not None or name not in observation.responding_or_linked_nodes:
         return None
     if policy.unplaced:
-        return _refuse_prune(
-            name,
-            Reason.UNPLACED,
-            f"policy.protect has {', '.join(policy.unplaced)}, which matches no known node or inventory host, and may "
-            "mean this running member. Write the node's full name or address there, delete the entry, or name the "
-            "member in converge_remove",
-        )
-    empty = next((one.label for one in discovery.possible_sources(name) if not one.names), None)
-    if empty:
-        return _refuse_prune(
-            name,
-            Reason.EMPTY,
-            f"the member runs, although {empty} lists no nodes. Check that source's name or selector. If it is right, "
-            "stop the member, or name it in converge_remove",
-        )
-    library = _find_fragile_library(name, observation)
-    if library and not policy.prune_live:
-        return _refuse_prune(
-            name,
-            Reason.RECONNECTS,
-            f"the node or its peers have loaded {library}. If {library} runs, it reconnects the node, and any forced "
-            "leave can lose the state of processes on all members, even one that you approve by name. Stop the node, "
-            "list it in the source, or add it to policy.protect",
-        )
+        return _refuse("planner.unplaced", patterns=", ".join(policy.unplaced))
+    if empty := next((one.label for one in discovery.possible_sources(name) if not one.names), None):
+        return _refuse("planner.empty.one_source", source=empty)
+    if (library := _find_fragile_library(name, observation)) and not policy.prune_live:
+        return _refuse("planner.reconnects.library", library=library)
     return None
 
 
@@ -411,7 +311,7 @@ def _find_fragile_library(name: str, observation: Observation) -> str:
     return max((view.fragile for view in observation.views.values() if name in view.peers), default="")
 
 
-def _refuse_without_majority(name: str, discovery: Discovery, observation: Observation) -> Action | None:
+def _refuse_without_majority(name: str, discovery: Discovery, observation: Observation) -> Refusal | None:
     """Refuse a prune unless a majority of the desired nodes respond.
 
     The nodes of a minority may be cut off by a partition, and would then report healthy members as dead.
@@ -419,12 +319,7 @@ def _refuse_without_majority(name: str, discovery: Discovery, observation: Obser
     for desired in (discovery.names, *(one.names for one in discovery.possible_sources(name))):
         answering = desired.intersection(observation.views)
         if desired and 2 * len(answering) <= len(desired):
-            return _refuse_prune(
-                name,
-                Reason.NO_ANSWER,
-                f"only {len(answering)} of {len(desired)} desired nodes respond, too few to confirm that the member "
-                "is dead. This clears when a majority responds",
-            )
+            return _refuse("planner.no_answer.minority", answering=len(answering), desired=len(desired))
     return None
 
 
@@ -453,10 +348,7 @@ def _refuse_if_over_prune_limits(
     if not candidates:
         return None
     if not discovery.nodes and not policy.allow_empty:
-        return Refusal(
-            "the source lists no nodes at all. Check the source, or set policy.allow_empty: true if that is expected",
-            Reason.EMPTY,
-        )
+        return _refuse("planner.empty")
     refusal = _refuse_if_too_many_leave(candidates, replaced, members, observation, policy, recently_pruned)
     if refusal:
         return refusal
@@ -470,7 +362,7 @@ def _refuse_if_over_prune_limits(
             leaving, replaced, members & own, observation, limits, recently_pruned & own
         )
         if leaving and refusal:
-            return replace(refusal, cause=f"counting only {source.label}, {refusal.cause}")
+            return refusal.with_facts(source=source.label)
     return None
 
 
@@ -485,35 +377,31 @@ def _refuse_if_too_many_leave(
     in_scope = frozenset(name for name in members if policy.is_member_in_scope(*observation.member_aliases(name)))
     limit = policy.prune_limit(len((in_scope - replaced) | recently_pruned))
     counted = frozenset(candidates) - replaced if limit else frozenset(candidates)
-    leaving = counted | recently_pruned
-    if counted and len(leaving) > limit:
-        within = f" (including {len(recently_pruned)} pruned in the last {format_minutes(PRUNE_WINDOW)})"
-        recent = within if recently_pruned else ""
-        wait = "wait until the earlier prunes no longer count towards the limit, or " if recently_pruned else ""
-        return Refusal(
-            f"{len(leaving)} of the members would be pruned{recent}, but policy.max_prune {policy.max_prune} allows "
-            f"{limit}. If the source is correct, {wait}approve the removals by name (converge_remove)",
-            Reason.MAX_PRUNE,
+    if counted and len(counted | recently_pruned) > limit:
+        return _refuse(
+            "planner.max_prune",
+            count=len(counted),
+            recent=len(recently_pruned - counted),
+            window=format_minutes(PRUNE_WINDOW),
+            max_prune=policy.max_prune,
+            limit=limit,
+            can_wait=len(counted) <= policy.prune_limit(len(in_scope - replaced)),
         )
     left = len(members - frozenset(candidates) - observation.down.difference(observation.peer_lists))
     if left < policy.min_nodes:
-        return Refusal(
-            f"{left} of the members would remain, but policy.min_nodes is {policy.min_nodes}. Add nodes, or lower "
-            "policy.min_nodes",
-            Reason.MIN_NODES,
-        )
+        return _refuse("planner.min_nodes", left=left, min_nodes=policy.min_nodes)
     return None
 
 
 def refuse_if_source_lists_minority(
     candidates: Sequence[str], discovery: Discovery, table: MemberTable | None
-) -> Mapping[str, str]:
+) -> Mapping[str, Refusal]:
     """Refuse prunes if the source lists at most half of the voters, because it may describe another cluster.
 
     A dead member is exempt if the user has declared it lost. It is also exempt if the source is clearly replacing dead
     members, which would otherwise block their replacements from joining.
 
-    :returns: the refusal message for each member that must stay.
+    :returns: the refusal for each member that must stay.
     """
     listed = [entry for entry in table.voters if entry.name in discovery.names] if table else []
     if not table or 2 * len(listed) > len(table.voters):
@@ -524,15 +412,12 @@ def refuse_if_source_lists_minority(
         and not any(why.code in (Reason.SPLIT, Reason.OTHER_CLUSTER) for why in table.unjoinable.values())
         and 2 * (len(listed) + len(table.missing)) > len(table.voters)
     )
-    detail = (
-        f"the source lists only {len(listed)} of the {len(table.voters)} voting members, so it may describe another "
-        "cluster. If the source is right, approve the removal by name (converge_remove)"
-    )
+    refusal = _refuse("planner.too_few_desired", listed=len(listed), voters=len(table.voters))
     refusals = {}
     for name in candidates:
         entry = table.by_name.get(name)
         if not (entry and entry.state == DEAD and (is_replacement or entry.lost)):
-            refusals[name] = detail
+            refusals[name] = refusal
     return refusals
 
 
@@ -570,7 +455,3 @@ def _count_consecutive_polls_without_member(name: str, discoveries: Sequence[Dis
             break
         confirmed += 1
     return confirmed
-
-
-def _refuse_prune(name: str, reason: Reason, detail: str) -> Action:
-    return Action(REFUSE, name, reason, refused=PRUNE, detail=detail)

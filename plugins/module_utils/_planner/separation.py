@@ -90,9 +90,9 @@ def _are_split(some: Sequence[str], others: Sequence[str], island: Set[str], res
 def _why_hold_applies(separating: Sequence[HoldStatus], on_trial: str) -> Finding | None:
     for status in separating:
         if not status.is_due:
-            return Finding(status.detail, Reason.HELD)
+            return status.hold.refusal
     if separating and on_trial:
-        return Finding(f"held nodes are connected one at a time, and {on_trial} is first", Reason.HELD)
+        return Finding.from_template("planner.held.in_turn", first=on_trial)
     return None
 
 

@@ -6,13 +6,14 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from .._model.findings import Refusal
 from .._model.harm import BrokenPath
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence
+from .._model.reasons import Reason
 from .._planner.gates import ChangeBlockers
 from .._rules.base import Rules
-from .._state.document.clock import format_utc
 from .._state.safeguards.maintenance import is_abandoned
 from .._state.topology_state import TopologyState
 from .._state.transitions.cluster import describe_mismatch, with_known_fork
@@ -33,7 +34,7 @@ def read_gates(
     maintenance = state.maintenance.describe_members(observation.member_table)
     (dispute, disputed), withheld = state.replicas.find_disagreement(), state.copies.find_removed(discovery)
     if not rules.is_mesh:
-        withheld.update(dict.fromkeys(disputed, dispute))
+        withheld.update(dict.fromkeys(disputed, Refusal(dispute, Reason.SUPERSEDED)))
     elif withheld:  # a node that is back must not stay with only some of its links
         linked = frozenset().union(*(peers for name, peers in observation.peer_lists.items() if name not in withheld))
         withheld = {name: why for name, why in withheld.items() if name not in linked}
@@ -78,9 +79,8 @@ def read_absence_evidence(state: TopologyState, discovery: Discovery, observatio
         aliases=stored.aliases,
     )
     if store.backend:
-        return replace(absence, clock=lambda ago: format_utc(now.wall - ago))
-    problem = f"the removal cannot be recorded, so it is postponed until this problem is fixed: {store.problem}"
-    return replace(absence, state_problem=problem if store.problem else "")
+        return replace(absence, clock=lambda ago: now.wall - ago, interval=state.schedule.find_interval())
+    return replace(absence, state_problem=store.problem or "")
 
 
 def with_stored_facts(observation: Observation, discovery: Discovery, state: TopologyState) -> Observation:

@@ -90,6 +90,10 @@ class NamedMembers:
             kept = list(explain_kept_members(keys, record.discovery, record.observation, plan, check_mode))
             if kept and record.lock_holder:
                 kept = [f"nothing was removed, because {record.lock_holder} is changing this cluster. Run again"]
+            elif len(kept) == len(
+                refused := {one.node for one in plan.refusals if record.observation.member_key(one.node) in keys}
+            ):
+                record.refused_by_name = refused
             if kept:
                 raise RoundAborted(f"remove: {'; '.join(kept)}")
 

@@ -21,6 +21,7 @@ lazy from .._io.commands import renderer_for
 lazy from .._model.messages.catalogue import find_template
 lazy from .._model.messages.renderer import PLAIN, Renderer
 lazy from .._model.observation import Observation  # a discovery needs neither of these
+lazy from .._planner.candidates import OVERRIDABLE_REFUSALS
 lazy from .._planner.obstacles import Override
 
 _CODES: Mapping[str, Code | Reason] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
@@ -58,18 +59,38 @@ def unreachable_findings(observation: Observation) -> list[Finding]:
     return group_findings(Finding.from_finding(why[name], nodes=(name,)) for name in natural_sorted(why))
 
 
-def refusal_findings(plan: Plan) -> list[Finding]:
-    """Return one finding for each cause for which steps were refused."""
-    return group_findings(
+def refusal_findings(plan: Plan, removable: Mapping[str, str] = frozendict()) -> list[Finding]:
+    """Return one finding for each cause for which steps were refused. For ``removable``, see ``offer_removals``."""
+    found = (
         replace(one.finding or Finding(one.detail, one.reason), nodes=(one.node,), action=one.refused)
         for one in plan.refusals
     )
+    return list(offer_removals(group_findings(found), removable))
 
 
-def refusal_causes(plan: Plan) -> list[RefusalCause]:
+def offer_removals(findings: Iterable[Finding], removable: Mapping[str, str]) -> Iterator[Finding]:
+    """Yield the findings so that each offers the removal by name only if the planner would allow it.
+
+    :param removable: maps each member that a run would remove by name to its value for the option ``remove``.
+    """
+    for one in findings:
+        keys = tuple(removable[name] for name in one.nodes if name in removable)
+        is_overridable = one.code == Code.GUESTS or (one.action == PRUNE and one.code in OVERRIDABLE_REFUSALS)
+        if one.template and is_overridable and keys != one.nodes:
+            yield one.with_facts(keys=keys, is_stuck=len(keys) < len(one.nodes))
+        else:
+            yield one
+
+
+def refusal_causes(
+    plan: Plan, topology: str = "", context: RunContext = BY_HAND, removable: Mapping[str, str] = frozendict()
+) -> list[RefusalCause]:
+    def explain(one: Finding) -> str:
+        return renderer_for(context, topology).message(one) if one.template else one.reason
+
     return [
-        {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": one.reason}
-        for one in refusal_findings(plan)
+        {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": explain(one)}
+        for one in refusal_findings(plan, removable)
     ]
 
 
@@ -162,11 +183,13 @@ def findings_to_result(topology: str, findings: Iterable[Finding], context: RunC
 
 
 def finding_to_result(finding: Finding, renderer: Renderer | None = None) -> FindingResult:
-    cause, remedy, facts, step = finding.cause, finding.remedy, {}, None
+    cause, remedy, facts, step = finding.cause, finding.remedy, {}, {}
     if finding.template:
         renderer = renderer or PLAIN
-        cause, remedy, step = renderer.cause(finding), renderer.remedy(finding), renderer.next_step(finding)
+        cause, remedy = renderer.cause(finding), renderer.remedy(finding)
         facts = {**finding.facts, "advice": finding.remedy} if finding.remedy else dict(finding.facts)
+        if value := renderer.next_step(finding):
+            step = {"kind": type(value).__name__.lower(), **value._asdict(), "text": renderer.step(finding)}
     return {
         "code": finding.code.value,
         "nodes": list(finding.nodes),
@@ -180,7 +203,7 @@ def finding_to_result(finding: Finding, renderer: Renderer | None = None) -> Fin
         "message": describe_finding(finding, renderer),
         "template": finding.template,
         "facts": _to_plain(facts),
-        "next_step": _to_plain({"kind": type(step).__name__.lower(), **step._asdict()}) if step else None,
+        "next_step": _to_plain(step) or None,
     }
 
 

@@ -145,7 +145,7 @@ def _build_common_result(record: RunRecord, plan: Plan, actions: Mapping[str, st
             }
             for action in plan.refusals
         ],
-        "refusal_causes": refusal_causes(plan),
+        "refusal_causes": refusal_causes(plan, record.topology, record.context, record.removable_keys),
         "removable": record.extras.removable,
         "overrides": list(map(override_to_result, record.extras.overrides)),
         "findings": findings_to_result(record.topology, record.findings, record.context),

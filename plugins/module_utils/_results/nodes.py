@@ -136,7 +136,7 @@ class _Cluster:
         if (source and source.state == TERMINATING) or as_wanted[0] == NodeState.LEAVING:
             return NodeState.LEAVING, _STOPPING
         if step and step.reason == Reason.GUEST:
-            return NodeState.GUEST, Finding(step.detail, Code.GUESTS)
+            return NodeState.GUEST, replace(step.finding, code=Code.GUESTS) if step.finding else None
         if (step and step.reason in _KEPT) or (listed is False and not step):
             if entry and entry.voter and entry.state != RUNS:
                 return NodeState.UNREACHABLE, self._observation.unreachable.get(name, _REPORTED_DOWN)

@@ -38,6 +38,7 @@ from .findings import (
     discovery_findings,
     format_warnings,
     group_findings,
+    offer_removals,
     refusal_findings,
     step_finding,
     unreachable_findings,
@@ -118,6 +119,7 @@ class RunRecord:
     ``predicted``: in check mode, what a real run would do.
     ``lock_holder``: the other run that is changing the cluster.
     ``harm``: a message for each step that made the cluster worse. The run fails with them.
+    ``refused_by_name``: the members that ``remove`` names, if the run fails only because their removals are refused.
     ``confirmation_notes``: the notes of the discoveries that confirmed a prune. Only those make the cross-check.
     ``outsiders``: the listed nodes that are neither ready nor working members, as ``find_outsiders`` returns them.
 
@@ -156,6 +158,7 @@ class RunRecord:
         self.rules: Rules | None = None
         self.predicted: Plan | None = None
         self.harm: list[str] = []
+        self.refused_by_name: Set[str] = frozenset()
         self.lock_holder: str | None = None
         self.confirmation_notes: set[str] = set()
         self.events = EventCollector(earlier.islands, waits_for_links=on_observation is not None)
@@ -384,17 +387,23 @@ class RunRecord:
         ]
         # If no node could be queried, the refusals follow from that and say nothing about the cluster.
         is_observed = self.observation.peer_lists or not self.observation.unreachable
-        refusals = refusal_findings(plan) if is_observed else []
+        keys, problems = self.removable_keys, (one.problem for one in self.nodes.values())
+        refusals = refusal_findings(plan, keys) if is_observed else []
         unreachable = unreachable_findings(self.observation)
         return [
             *group_findings(found),
-            *refusals,
-            *group_findings(
-                one.problem for one in self.nodes.values() if one.problem and one.problem.code in _OF_NODES
-            ),
+            *(replace(one, is_fatal=not self.refused_by_name.isdisjoint(one.nodes)) for one in refusals),
+            *offer_removals(group_findings(one for one in problems if one and one.code in _OF_NODES), keys),
             *group_findings(plan.broken_links),
             *(replace(one, is_fatal=self._is_unreachable_node_fatal) for one in unreachable),
         ]
+
+    @property
+    def removable_keys(self) -> dict[str, str]:
+        """Map each member that a run would remove by name to its value for the option ``remove``."""
+        keys = frozenset(self.extras.removable)
+        names = self.observation.members if keys else ()
+        return {name: key for name in names if (key := self.observation.member_key(name)) in keys}
 
     @property
     def warnings(self) -> list[str]:

@@ -169,4 +169,4 @@ def _explain_step(step: Action) -> Finding:
 
 def _build_symptom(name: str, finding: Finding, limit: float) -> Symptom:
     text = describe_finding(replace(finding, nodes=(name,)))
-    return Symptom(text, limit, f"{finding.action} {finding.code} {finding.cause}")
+    return Symptom(text, limit, f"{finding.action} {finding.code} {finding.template or finding.cause}")

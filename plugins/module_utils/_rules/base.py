@@ -219,7 +219,8 @@ def refuse_connect(node: str, reason: Reason, detail: str) -> Action:
 
 
 def refuse_connect_for(node: str, refusal: Refusal) -> Action:
-    detail, finding = (refusal.reason, refusal) if refusal.template else (refusal.cause, None)
+    finding = refusal if refusal.template else None
+    detail = replace(refusal, facts={**refusal.facts, "keys": (node,)}).reason if finding else refusal.cause
     return Action(REFUSE, node, refusal.code, refused=CONNECT, detail=detail, finding=finding, doubted=refusal.doubted)
 
 

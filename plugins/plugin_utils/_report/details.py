@@ -23,7 +23,7 @@ def problem_messages(result: TopologyResult, with_quorum: bool = True) -> Iterat
     :param with_quorum: whether to report a cluster that tolerates no further failure.
     """
     # If no node answers, the messages about the nodes replace the run's error.
-    failure = "" if result.verdict == Verdict.NO_NODE_ANSWERS and result.unreachable else result.failure_beside_refusals
+    failure = "" if result.verdict == Verdict.NO_NODE_ANSWERS and result.unreachable else result.brief_failure
     if failure:
         yield Message("; ".join(mask_tracked_secrets(failure).splitlines()))
     if with_quorum and result.table and result.table.data["tolerance"] < 1 and len(result.table.voters) > 2:
@@ -46,7 +46,7 @@ def notice_messages(result: TopologyResult) -> Iterator[Message]:
     if result.memory["paused"]:
         yield Message(f"paused: {result.memory['paused']}")
     if not any(event["event"] == "held" for event in result.data["events"]):  # otherwise the failure has the same facts
-        yield from (Message(f"held: {text}") for text in findings.describe_holds(result))
+        yield from findings.describe_holds(result)
     for name, answer in result.data["ok_to_stop"].items():
         if until := answer["maintenance_until"]:
             yield Message(f"{result.display_name(name)} is in maintenance until {format_time(until)}")

@@ -3,19 +3,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the messages on refused actions, unreachable nodes and discovery problems that all report formats use."""
 
-import shlex
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
-from ...module_utils._io.run_context import read_run_context
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code, Finding
-from ...module_utils._model.reasons import Reason, Verdict
-from ...module_utils._results.findings import is_repeated_by_refusal
+from ...module_utils._model.reasons import Reason
+from ...module_utils._results.findings import is_repeated_by_refusal, needs_subject
 from ...module_utils._results.operations import verb_for_action
 from .markup import format_time
 from .topology_result import ActionRow, TopologyResult
 from .words import describe_reason
+lazy from ...module_utils._planner.candidates import OVERRIDABLE_REFUSALS
 
 DELETE_IF_GONE = "If its host is gone, delete it from the source"
 _SILENT_HOST_CODES = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.NAME_NOT_RESOLVED)
@@ -26,11 +25,13 @@ class Message(NamedTuple):
     """The message on one problem, and the nodes that have the problem.
 
     ``further``: the lines that follow the message, such as a list of obstacles or a command.
+    ``removal``: the command that removes the nodes. The terminal prints one such command for all, in its footer.
     """
 
     text: str
     nodes: Collection[str] = ()
     further: Sequence[str] = ()
+    removal: str = ""
 
     def format(self, prefix: str) -> str:
         """Return all lines as printable text."""
@@ -75,69 +76,69 @@ def refusal_problems(result: TopologyResult) -> Iterator[Message]:
     Refused connects to unreachable nodes are skipped, because those nodes are reported separately.
     """
     changed = {(row.action, row.operation, row.node) for row in result.done}
+    findings = {(one.action, one.code.value, name): one for one in result.findings for name in one.nodes}
     groups: dict[tuple[ActionRow, bool], set[str]] = {}
     waiting = (row for row in result.refusals_to_show if row.reason == Reason.AWAITING_START)
     for row in (*result.refused_changes, *waiting):
         is_again = (row.action, row.operation, row.node) in changed
         groups.setdefault((row._replace(node=""), is_again), set()).add(row.node)
     for (row, is_again), names in sorted(groups.items(), key=lambda group: group[0]):
-        why, *further = explain_action(row, result).split("\n")
-        if row.reason == Reason.AWAITING_START:
-            yield Message(f"waiting for {result.abbreviate_display_names(names)} to start: {why}", names, further)
-            continue
+        finding, shown = findings.get((row.action, row.reason, min(names))), result.abbreviate_display_names(names)
         if result.only_awaits_converge(row):
-            due = f"converge will {row.verb.infinitive} {result.abbreviate_display_names(names)}"
             condition = " and the removal is safe" if result.keeps_table else ""  # a driver's rules come later
+            due = f"converge will {row.verb.infinitive} {shown}"
             yield Message(f"{due} (not listed), if another query of the source agrees{condition}", names)
-            continue
-        since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
-        is_dated = row.action == "prune" and not (row.reason == Reason.NOT_YET and row.detail)  # that has the time
-        missing = f" (missing since {format_time(since)})" if since and is_dated else ""
-        if row.reason != Reason.NOT_YET and result.only_awaits_time(row):
-            yield Message(
-                f"waiting for {result.abbreviate_display_names(names)} to stop: {why}{missing}", names, further
-            )
-            continue
-        subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
-        if not is_again:
-            state = "waiting" if result.only_awaits_time(row) else "refused"
-            subject = f"{state} to {row.verb.infinitive} {result.abbreviate_display_names(names)}"
-        yield Message(f"{subject}: {why}{missing}{_advise_on_wait(row, names, result)}", names, further)
+        elif finding and not needs_subject(finding):
+            yield describe(finding, result)
+        else:
+            why = _explain_refusal(row, finding, result)
+            since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
+            missing = f" (missing since {format_time(since)})" if since and row.action == "prune" else ""
+            subject = _name_refusal(row, is_again, shown, result)
+            yield why._replace(text=f"{subject}{missing}: {why.text}", nodes=names)
 
 
-def _advise_on_wait(row: ActionRow, names: set[str], result: TopologyResult) -> str:
-    """Return how to end the delay during a deploy. At other times, the report ends with the whole command."""
-    is_deploy = result.verdict == Verdict.CHANGING and not result.table
-    if (
-        row.reason != Reason.NOT_YET
-        or not is_deploy
-        or read_run_context().awx
-        or not names.issubset(result.data["removable"])
-    ):
-        return ""
-    variable = shlex.quote(f"converge_remove={','.join(sorted(names))}")
-    return f". To do it now, run converge with -e {variable}" if len(names) <= 3 else ""
+def _name_refusal(row: ActionRow, is_again: bool, shown: str, result: TopologyResult) -> str:
+    if row.reason == Reason.AWAITING_START:
+        return f"waiting for {shown} to start"
+    if row.reason != Reason.NOT_YET and result.only_awaits_time(row):
+        return f"waiting for {shown} to stop"
+    if is_again:
+        return f"further changes to {shown} are held back"
+    return f"{'waiting' if result.only_awaits_time(row) else 'refused'} to {row.verb.infinitive} {shown}"
+
+
+def _explain_refusal(row: ActionRow, finding: Finding | None, result: TopologyResult) -> Message:
+    """Return a refusal's code and explanation. A pause, a hold and a cluster's fault have their own messages."""
+    has_notice = result.memory["paused"] if row.reason == Reason.PAUSED else row.reason == Reason.HELD
+    if finding and finding.template and not has_notice:
+        message = describe(finding, result)
+        return message._replace(text=f"{row.reason}: {message.text}")
+    if has_notice or not row.detail or row.detail in result.data["reasons"]:
+        return Message(describe_reason(row.reason))
+    first, *further = row.detail.split("\n")
+    return Message(f"{row.reason}: {first}", further=further)
+
+
+def describe(finding: Finding, result: TopologyResult) -> Message:
+    """Return the message of a finding that has a template. Its command has a line of its own, which is not wrapped."""
+    text, step = result.renderer.message(finding, with_step=False), result.describe_step(finding)
+    if finding.action == "prune" and finding.code in OVERRIDABLE_REFUSALS:
+        return Message(text, finding.nodes, removal=step)
+    return Message(text, finding.nodes, [step] if step else ())
 
 
 def schedule_problems(result: TopologyResult) -> Iterator[Message]:
-    return (Message(one.reason) for one in result.schedule_findings)
+    return (describe(one, result) if one.template else Message(one.reason) for one in result.schedule_findings)
 
 
-def describe_holds(result: TopologyResult) -> Iterator[str]:
+def describe_holds(result: TopologyResult) -> Iterator[Message]:
     for hold in result.memory["holds"]:
-        verb = verb_for_action(hold["action"], hold["operation"]).infinitive
-        yield f"{verb} {result.abbreviate_display_names(hold['nodes'])}: {hold['detail']}"
-
-
-def explain_action(row: ActionRow, result: TopologyResult) -> str:
-    """Return an action's reason code and its explanation.
-
-    If the action's own detail is missing or is shown elsewhere in the report, the code's standard description is used.
-    """
-    elsewhere = (result.memory["paused"], *(hold["detail"] for hold in result.memory["holds"]), *result.data["reasons"])
-    if not row.detail or row.detail in elsewhere:
-        return describe_reason(row.reason)
-    return f"{row.reason}: {row.detail}"
+        verb, (text, *further) = (
+            verb_for_action(hold["action"], hold["operation"]).infinitive,
+            hold["detail"].split("\n"),
+        )
+        yield Message(f"held: {verb} {result.abbreviate_display_names(hold['nodes'])}: {text}", further=further)
 
 
 def reason_problems(result: TopologyResult) -> Iterator[Message]:

@@ -16,7 +16,7 @@ from ...module_utils._model.findings import Code
 from ...module_utils._model.messages.template import Playbook
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.plan import CONNECT, PRUNE
-from ...module_utils._model.reasons import Verdict
+from ...module_utils._model.reasons import Reason, Verdict
 from ...module_utils._model.results import OverrideResult
 from .._inventory.printed_command import with_command
 from .lines import TableLine
@@ -68,7 +68,8 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
         names = {member["id"]: member["name"] for member in result.table.members} if result.table else {}
         overridden = {node for one in result.data["overrides"] for node in one["nodes"]}
         keys = [key for key in keys if names.get(key, key) not in overridden]
-        if keys and not is_deploy:
+        is_delayed = {row.reason for row in result.refused if row.action == PRUNE} == {Reason.NOT_YET}
+        if keys and (not is_deploy or (is_delayed and len(keys) <= 3 and not read_run_context(variables).awx)):
             members = result.abbreviate_display_names(names.get(key, key) for key in keys)
             how = _describe_removal(keys, result, variables)
             yield TableLine(make_printable(f"To remove {members} from {result.topology} now, {how}"), NOTICE)

@@ -67,7 +67,7 @@ def _summarize_failure(one: TopologyResult) -> str:
     if causes:
         return "; ".join(causes)
     schedule = "".join(f", and {Code(found.code).summary}" for found in one.schedule_findings[:1])
-    failure = truncate(make_printable(one.failure_beside_refusals, " "), _MAX_CAUSE_LENGTH)
+    failure = truncate(make_printable(one.brief_failure, " "), _MAX_CAUSE_LENGTH)
     return failure or f"the verdict is {one.verdict}{schedule}"
 
 
@@ -85,7 +85,7 @@ def _describe_failure(one: TopologyResult) -> str:
     text = "; ".join(dict.fromkeys(each.reason for each in found))
     if not (text or one.verdict):  # Ansible's error may quote a secret
         return "the run failed before it read the cluster. The job's output has the cause"
-    return truncate(make_printable(text or one.failure_beside_refusals, " "), _MAX_NOTIFIED_LENGTH)
+    return truncate(make_printable(text or one.brief_failure, " "), _MAX_NOTIFIED_LENGTH)
 
 
 def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:

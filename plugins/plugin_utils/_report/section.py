@@ -195,7 +195,9 @@ def _build_titled_list(title: str, rows: Iterable[ListRow], empty_text: str = ""
 
 
 def _message_row(message: Message) -> ListRow:
-    return ListRow(truncate(message.text, _MAX_REASON_LENGTH), why=" ".join(message.further))
+    return ListRow(
+        truncate(message.text, _MAX_REASON_LENGTH), why=" ".join((*message.further, message.removal)).strip()
+    )
 
 
 def _event_row(event: RunEvent, result: TopologyResult) -> ListRow:

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derives from a module's result what the reports show: its links, its actions and the order of its members."""
 
+import time
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
@@ -20,6 +21,7 @@ from ...module_utils._results.counts import NodeCounts, count_nodes
 from ...module_utils._results.findings import findings_in_result, group_findings, is_about_unreachable_nodes
 from ...module_utils._results.operations import VerbForms, verb_for_action
 from .coercion import coercer
+lazy from ...module_utils._model.messages.renderer import Renderer
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
 _LIMITS = (Reason.MAX_PRUNE, Reason.MIN_NODES, Reason.PRUNE_OFF)
@@ -128,12 +130,28 @@ class TopologyResult:
         return row.reason == Reason.UNCONFIRMED and self.plan is not None and not is_blocked
 
     @cached_property
-    def failure_beside_refusals(self) -> str:
-        """The run's error message, without the details that the refusals have too."""
-        failure = self.failure
-        for detail in sorted({row.detail for row in self.refusals_to_show if row.detail}, key=len, reverse=True):
-            failure = failure.replace(f"): {detail}", ")")
-        return failure
+    def brief_failure(self) -> str:
+        """The run's error message. If refusals have failed the run, only their nodes and codes are named."""
+        refusals = [one for one in self.findings if one.is_fatal and isinstance(one.code, Reason)]
+        kept = (
+            f"{self.abbreviate_display_names(one.nodes)} {'stays' if len(one.nodes) == 1 else 'stay'} ({one.code})"
+            for one in refusals
+        )
+        return f"remove: {'; '.join(kept)}" if refusals and self.failure else self.failure
+
+    @cached_property
+    def renderer(self) -> Renderer:
+        """Prints the findings with the display names. Only the run knows its command line: see ``describe_step``."""
+        return Renderer(self.display_name, now=time.time())
+
+    def describe_step(self, finding: Finding) -> str:
+        """Return the sentence with a finding's command, as the run has printed it."""
+        own = (
+            one
+            for one in self.data["findings"]
+            if (one["template"], tuple(one["nodes"])) == (finding.template, finding.nodes)
+        )
+        return next((str(one["next_step"].get("text", "")) for one in own if one["next_step"]), "")
 
     @cached_property
     def reasons_beside_failure(self) -> Sequence[str]:

@@ -8,6 +8,7 @@ The runs have the real reconciler, state and report. A mesh has a simulated driv
 
 import asyncio
 import json
+import math
 import re
 import shlex
 import socket
@@ -53,7 +54,6 @@ LEAVING = 5
 _NUMBERS = (1, 2, 3, 4, 5)
 _START = 1_800_000_000.0
 _COMMAND = re.compile(r"(?:run converge with|ansible-playbook --limit chat selfheal.cluster.converge) -e (.+)")
-_PROMISE = re.compile(r"can be pruned at (.{16}) UTC, after (\d+) more runs?\D+(\d+) s")
 
 
 class Mesh(Cluster):
@@ -154,12 +154,13 @@ class Report(NamedTuple):
     reason: str
     detail: str
     commands: Sequence[Mapping[str, Any]]
+    facts: Mapping[str, Any]
 
     @property
     def promise(self) -> Promise | None:
-        if not (found := _PROMISE.search(self.detail)):
+        if "due" not in self.facts:
             return None
-        return Promise(parse_minute(found[1]), int(found[2]), int(found[3]))
+        return Promise(math.ceil(self.facts["due"] / 60) * 60, self.facts["runs"], self.facts["gap"])  # as printed
 
 
 def parse_minute(text: str) -> float:
@@ -262,7 +263,10 @@ class Scene:
         rows = [(row.reason, row.detail) for row in result.refused if row.action == "prune"]
         reason, detail = rows[0] if rows else ("guest" * (name in result.guests), "")
         commands = _find_commands(result)
-        report = Report(kind, project, began, self.clock().wall, name in result.desired, reason, detail, commands)
+        facts = next((one.facts for one in result.findings if one.action == "prune"), {})
+        report = Report(
+            kind, project, began, self.clock().wall, name in result.desired, reason, detail, commands, facts
+        )
         self.log(f"{kind}: {result.verdict}, {'gone' if self.is_gone else reason or 'kept'} {detail} {commands or ''}")
         self.reports.append(report)
         return report

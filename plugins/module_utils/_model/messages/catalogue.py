@@ -11,6 +11,7 @@ lazy from .links import LINKS
 lazy from .members import MEMBERS
 lazy from .planner import PLANNER
 lazy from .stages import STAGES
+lazy from .state import STATE
 
 AREAS: Mapping[str, Callable[[], Mapping[str, Template]]] = {
     "members": lambda: MEMBERS,
@@ -18,6 +19,7 @@ AREAS: Mapping[str, Callable[[], Mapping[str, Template]]] = {
     "erlang": lambda: ERLANG,
     "links": lambda: LINKS,
     "planner": lambda: PLANNER,
+    "state": lambda: STATE,
 }
 
 

@@ -12,10 +12,10 @@ from functools import partial
 from typing import Any
 
 from ..._kubernetes.config_maps import ConfigMap
-from ..._model.findings import Code, Finding
+from ..._model.findings import Finding
 from ..document.clock import ClockReading
 from ..document.records import StateUser
-from ..document.restores import describe_restore, identify_object, is_restored_object
+from ..document.restores import identify_object, is_restored_object
 from ..document.schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 from ..storage.backend import Change, ForeignStateError, Lock, StateBackend, StateError, StoredState
 from .lease import Lease
@@ -114,7 +114,7 @@ class StateConfigMap(StateBackend):
         try:
             self._object.modify(add_lines)
         except StateError as error:
-            self.warn(Finding(f"the change history was not written: {error}", Code.LOG_NOT_WRITTEN))
+            self.warn(Finding.from_template("state.log_not_written", path=self.location, problem=str(error)))
 
     def list_states(self, exact: bool) -> Iterator[StoredState]:
         namespace = self._object.namespace
@@ -141,7 +141,7 @@ class StateConfigMap(StateBackend):
         if not is_restored_object(state, metadata, STATE_KEY, created, now):
             return False
         if state.has_running_timers:
-            self.warn(Finding(describe_restore(self.location), Code.STATE_RESET))
+            self.warn(Finding.from_template("state.state_reset.restored", path=self.location))
         state.reset_polls()
         return True
 

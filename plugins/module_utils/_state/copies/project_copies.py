@@ -8,18 +8,16 @@ import os
 from collections.abc import Mapping, Set
 from contextlib import suppress
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 
 from ..._io.run_context import RunMode
 from ..._model.errors import ClusterError
-from ..._model.findings import Code, Finding
+from ..._model.findings import Finding, Refusal
 from ..._model.list_entries import list_entry, name_in_entry
-from ..._model.names import abbreviate_names
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.options import Source, Topology
 from ..._strategies.registry import get_capabilities, get_declared_options
-from ..document.clock import format_utc
 from ..document.records import QUERY_PREFIX, Removal
 from ..document.schema import State
 from ..storage.digests import hash_topology_on_any_controller
@@ -39,7 +37,6 @@ lazy from ..._kubernetes.auth import api_server_key  # most runs need no Kuberne
 _FILES_VARIABLE = "SELFHEAL_CLUSTER_FILES"
 """A pod's script sets this to a checksum of the mounted project."""
 _KEPT_REMOVALS = 200
-_UPDATE = "install the schedule again (in AWX, push the change to its project; restart a loop)"
 
 
 class ProjectCopies:
@@ -93,46 +90,39 @@ class ProjectCopies:
     def find_foreign_members(
         self, discovery: Discovery, observation: Observation
     ) -> tuple[Mapping[str, str], frozenset[str]]:
-        """Return a refusal for each member that only other lists have had, and the members that no list has had."""
+        """Return the members that only other lists have had, with each list's owner, and those that no list has had."""
         if not (unlisted := self._name_unlisted(discovery, observation)):
             return {}, frozenset()
         state, own = self._compare(discovery)
         others = find_in_other_lists(state, own, unlisted) | find_new_machines(state, own, discovery, observation)
-        refusals = {
-            name: f"{by} has listed the member, and the schedule's node list has never had it, so that list may be "
-            f"old. To keep the member, list it and {_UPDATE}. Otherwise name it in converge_remove"
-            for name, by in others.items()
-        }
-        return refusals, find_unknown_to_schedule(state, discovery, observation, own)
+        return others, find_unknown_to_schedule(state, discovery, observation, own)
 
-    def find_restarted_timers(self, discovery: Discovery, observation: Observation) -> dict[str, str]:
-        """Return the unlisted members whose delay each run of a schedule restarts, with a message."""
+    def find_restarted_timers(self, discovery: Discovery, observation: Observation) -> dict[str, Refusal]:
+        """Return the unlisted members whose delay each run of a schedule restarts, with their refusals."""
         if not (unlisted := self._name_unlisted(discovery, observation)):
             return {}
         (state, own), found = self._compare(discovery), {}
-        restarts = "and each of its runs restarts the delay"
+        refuse = partial(Refusal.from_template, "state.not_yet.restarted")
         for name in select_wanted_elsewhere(state, own, unlisted) if self.copy.is_unattended else ():
-            found[name] = f"the schedule has never listed the member, {restarts}. Name it in converge_remove"
+            found[name] = refuse(by="the schedule")
         for one in find_other_schedules(state, own, self._store.clock().wall):
             theirs = own._replace(entries=one.names, key=one.copies[0], query=one.copies[-1])
             for name in select_wanted_elsewhere(state, theirs, unlisted):
-                found[name] = f"{one.by} has never listed the member, {restarts}. Name it in converge_remove"
+                found[name] = refuse(by=one.by)
             for name in unlisted.intersection(map(name_in_entry, one.names if own.differs_from(one) else ())):
-                found[name] = f"{one.by} still lists the member, {restarts}. Name it in converge_remove, or {_UPDATE}"
+                found[name] = refuse(by=one.by, is_listed=True)
         return found
 
     def _name_unlisted(self, discovery: Discovery, observation: Observation) -> set[str]:
         known = self._store.state.known_nodes.source_names
         return {observation.name_in_source(name, known) for name in observation.members - discovery.names}
 
-    def find_removed(self, discovery: Discovery) -> dict[str, str]:
-        """Return the listed nodes that a schedule must not add again, with a message."""
+    def find_removed(self, discovery: Discovery) -> dict[str, Refusal]:
+        """Return the listed nodes that a schedule must not add again, with their refusals."""
         if not (self._store.state.removed and self.copy.is_unattended):
             return {}
         return {
-            name: f"the schedule's node list may be old: {one.by} has removed the node at {format_utc(one.at)}, so it "
-            f"is not added again. Delete it from the list, and {_UPDATE}. If the node should return, run converge by "
-            "hand with a list that has it"
+            name: Refusal.from_template("state.superseded.connect", by=one.by, since=one.at)
             for name, one in find_removed(*self._compare(discovery), discovery).items()
         }
 
@@ -158,14 +148,8 @@ class ProjectCopies:
         if self.copy.is_unattended or not (own := self.describe_list(discovery)).is_whole:
             return None
         for used in filter(own.differs_from, find_other_schedules(self._store.state, own, self._store.clock().wall)):
-            parts = (("listed", used.names - own.entries), ("left out", own.entries - used.names))
-            difference = " and ".join(f"{verb} {abbreviate_names(names)}" for verb, names in parts if names)
-            return Finding(
-                f"the schedule last used another node list than this run: it {difference}",
-                Code.SCHEDULE_BEHIND,
-                f"If this run's list is the right one, {_UPDATE}. This warning then ends with the schedule's next "
-                "run. Otherwise update this copy of the project",
-            )
+            extra, lacking = tuple(sorted(used.names - own.entries)), tuple(sorted(own.entries - used.names))
+            return Finding.from_template("state.schedule_behind", extra=extra, lacking=lacking)
         return None
 
 

@@ -12,10 +12,10 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 from functools import partial
 
-from ..._model.findings import Code, Finding
+from ..._model.findings import Finding
 from ..document.clock import ClockReading, format_utc
 from ..document.clock import now as local_time
-from ..document.restores import describe_restore, identify_file, is_restored_file, may_be_from_a_snapshot
+from ..document.restores import identify_file, is_restored_file, may_be_from_a_snapshot
 from ..document.schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 from ..storage.backend import Change, Lock, LostStateError, StateBackend, StateError, StoredState
 from .directory import (
@@ -114,8 +114,7 @@ class StateFiles(StateBackend):
                 continue
             state.reset_polls()  # a write may have failed between the two files
             if problems:
-                cause = f"state file {self._path} (option memory) {problems[0]}, so its copy is used"
-                self.warn(Finding(f"{cause}. The absence timers of missing members restart", Code.STATE_RESET))
+                self.warn(Finding.from_template("state.state_reset.damaged", path=str(self._path), problem=problems[0]))
             return state
         if problems:
             raise LostStateError(
@@ -130,7 +129,7 @@ class StateFiles(StateBackend):
             state.reset_polls()
         elif is_restored_file(state, file, now):
             if state.has_running_timers:
-                self.warn(Finding(describe_restore(self.location), Code.STATE_RESET))
+                self.warn(Finding.from_template("state.state_reset.restored", path=self.location))
             state.reset_polls()
 
     def update(self, change: Change, now: ClockReading, synced: bool) -> State:
@@ -176,8 +175,7 @@ class StateFiles(StateBackend):
             with self._hold_state_lock():
                 self._append_or_trim_history(lines)
         except OSError as error:
-            cause = f"the change history in {self.location} (option memory) cannot be written: {error.strerror}"
-            self.warn(Finding(cause, Code.LOG_NOT_WRITTEN))
+            self.warn(Finding.from_template("state.log_not_written", path=self.location, problem=error.strerror))
 
     def list_states(self, exact: bool) -> Iterator[StoredState]:
         directory = os.path.dirname(self.location)

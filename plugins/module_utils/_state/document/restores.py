@@ -26,13 +26,6 @@ _OUTAGE_FACTOR = 4
 _AT_EMPTY_PATH, _STATX_BTIME, _STATX_SIZE, _BTIME_OFFSET = 0x1000, 0x800, 256, 80
 
 
-def describe_restore(location: str) -> str:
-    return (
-        f"the state in {location} (option memory) was restored or copied, so the absence timers of missing members "
-        "restart from zero. If you set a pause or began a maintenance after the copy was made, do that again"
-    )
-
-
 def is_unusual_gap(gap: float, state: State) -> bool:
     """Return True if the gap since the last stored run is much longer than usual.
 

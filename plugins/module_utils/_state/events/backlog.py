@@ -11,7 +11,7 @@ import socket
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from ..._model.findings import Code, Finding
+from ..._model.findings import Finding
 from ..._model.results import StoredEvent
 from ..document.clock import iso_time
 from ..document.records import Backlog
@@ -78,12 +78,6 @@ def describe_backlog(store: StateStore) -> Iterator[Finding]:
     """Yield a finding if the hook has failed, or if no run delivers the first event."""
     backlog, now = store.state.backlog, store.clock().wall
     if backlog and (event := find_failed_event(store.state, now)):
-        cause = f"the hook on_event has failed for {name_event(event)}, so {_count_waiting(backlog)}"
-        yield Finding(cause, Code.EVENTS_WAITING, "The output of converge has the error. Later runs repeat the hook")
+        yield Finding.from_template("state.events_waiting.failed", event=name_event(event), count=len(backlog.events))
     elif backlog and backlog.events and backlog.events[0]["time"] < iso_time(now - _OVERDUE_AFTER):
-        remedy = "Run converge with the cluster file that has the hook"
-        yield Finding(f"{_count_waiting(backlog)} for the hook on_event", Code.EVENTS_WAITING, remedy)
-
-
-def _count_waiting(backlog: Backlog) -> str:
-    return f"{len(backlog.events)} {'event is' if len(backlog.events) == 1 else 'events are'} waiting"
+        yield Finding.from_template("state.events_waiting", count=len(backlog.events))

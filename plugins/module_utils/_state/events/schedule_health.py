@@ -10,8 +10,7 @@ from dataclasses import replace
 
 from ..._io.text import truncate
 from ..._model.errors import ClusterError, RunInterrupted
-from ..._model.findings import Code, Finding
-from ..document.clock import format_utc
+from ..._model.findings import Finding
 from ..document.records import ScheduleFailure
 from ..document.schema import State
 from ..places.known_schedules import has_missed_runs
@@ -82,17 +81,16 @@ class ScheduleHealth:
         if silence > _DAYS_UNTIL_FORGOTTEN * _DAY:
             return
         if is_overdue(self._store):
-            yield Finding(
-                f"no scheduled run has come since {format_utc(now.to_unix_time(state.scheduled))}",
-                Code.SCHEDULE_OVERDUE,
-                "Check that the schedule is turned on, and read its last output. If you have removed it, this warning "
-                f"ends {_DAYS_UNTIL_FORGOTTEN} days after that run. Until then, run check with -e check_schedule=false",
+            since = now.to_unix_time(state.scheduled)
+            yield Finding.from_template(
+                "state.schedule_overdue", since=since, until=since + _DAYS_UNTIL_FORGOTTEN * _DAY
             )
         if failure := state.schedule_failure:
-            yield Finding(
-                f"scheduled runs have failed or been blocked since {format_utc(now.to_unix_time(failure.since))}: "
-                f"{failure.cause.rstrip('.')}",
-                Code.SCHEDULE_FAILING,
-                "If you have changed the project or a secret, update the schedule. This warning ends when one of its "
-                "runs succeeds",
-            )
+            since = now.to_unix_time(failure.since)
+            yield Finding.from_template("state.schedule_failing", since=since, failure=failure.cause.rstrip("."))
+
+    def find_interval(self) -> float:
+        """Return the longest recent interval of the schedule, or 0 if no schedule works."""
+        state = self._store.state
+        is_working = state.schedule_gaps and not (state.schedule_failure or is_overdue(self._store))
+        return max(state.schedule_gaps or ()) if is_working else 0.0

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from ..._model.findings import Code, Finding
+from ..._model.findings import Finding
 from ..._model.options import Topology
 from ..._strategies.registry import get_declared_options
 from ..directories.directory import find_directories_by_name, list_directories_by_source, topology_directory
@@ -97,12 +97,7 @@ def describe_unseen_maintenance(location: StateLocation, own: State) -> Iterator
     """Yield a warning for each maintenance that a new order of the sources has left behind."""
     for backend, place in location.alternatives:
         if any(record not in own.maintenance.values() for record in _read_active_maintenance(backend)):
-            yield Finding(
-                f"the state in {place} has a maintenance, which this run does not obey, because the topology's first "
-                "source selects another state",
-                Code.STATE_NOT_SHARED,
-                "Restore the earlier order of the sources",
-            )
+            yield Finding.from_template("state.state_not_shared.order", path=place)
 
 
 def _with_other_directories(location: StateLocation, topology: Topology) -> StateLocation:

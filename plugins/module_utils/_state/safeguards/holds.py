@@ -10,9 +10,11 @@ from ..._io.run_context import RunMode
 from ..._model.harm import Baseline, Harm, Hold, HoldStatus, StepKey
 from ..._model.plan import CONNECT
 from ..._model.results import HoldResult
-from ..document.clock import format_utc, iso_time
+from ..document.clock import iso_time
 from ..document.schema import State
 from ..storage.store import StateStore
+lazy from ..._io.commands import renderer_for
+lazy from ..._model.messages.renderer import Renderer
 
 _FIRST_DELAY, _LONGEST_DELAY = 60.0, 3600.0
 """Seconds for which a step waits after it has cost links. The delay doubles each time."""
@@ -36,25 +38,17 @@ class Holds:
     def baseline(self) -> Baseline | None:
         return self._state.baseline
 
-    @property
-    def _how_to_clear(self) -> str:
-        topology, variable = self._store.state.topology, "converge_clear_holds=true"
-        if job := self._store.context.awx:
-            return job.describe_converge(topology, "clear_holds", variable)
-        return f"run selfheal.cluster.converge with --limit {topology} -e {variable}"
-
     def statuses(self) -> Sequence[HoldStatus]:
         holds = self._state.holds
         now = self._store.clock().wall if holds else 0.0
-        return [HoldStatus(one, one.until is not None and one.until <= now, self.describe(one)) for one in holds]
+        return [HoldStatus(one, one.until is not None and one.until <= now) for one in holds]
 
-    def describe(self, hold: Hold) -> str:
-        return f"this step did harm at {format_utc(hold.since)}: {hold.loss}. {self.describe_release(hold)}"
+    def _describe(self, hold: Hold) -> str:
+        """Return a hold's message. The command has a line of its own, which reports do not wrap."""
+        return f"{self._renderer.message(hold.refusal, with_step=False)}\n{self._renderer.step(hold.refusal)}"
 
     def describe_release(self, hold: Hold) -> str:
-        if hold.until is None:
-            return f"The step is held until you fix the cause and {self._how_to_clear}"
-        return f"The step is held until {format_utc(hold.until + 59)}. To try sooner, {self._how_to_clear}"
+        return self._renderer.remedy(hold.refusal)
 
     def summarize(self) -> list[HoldResult]:
         """Return the holds that are in force, for the module's result."""
@@ -65,9 +59,9 @@ class Holds:
                 "nodes": list(hold.nodes),
                 "since": iso_time(hold.since),
                 "until": None if hold.until is None else iso_time(hold.until),
-                "detail": detail,
+                "detail": self._describe(hold),
             }
-            for hold, is_due, detail in self.statuses()
+            for hold, is_due in self.statuses()
             if not is_due
         ]
 
@@ -122,6 +116,10 @@ class Holds:
     def clear(self) -> None:
         """End all holds, because a person has asked for that."""
         self.release(lambda hold: hold.nodes)
+
+    @property
+    def _renderer(self) -> Renderer:
+        return renderer_for(self._store.context, self._store.state.topology)
 
     @property
     def _state(self) -> State:

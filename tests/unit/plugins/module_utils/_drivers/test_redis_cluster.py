@@ -108,7 +108,7 @@ def planned(nodes, listed, policy=None, is_partial=False, **config):
     """Return the plan for these nodes, as (operation or refusal reason, node number) pairs."""
     topology, driver, desired, observation = observed(nodes, listed, policy, config)
     discovery = Discovery.partial(desired, ["cut short"]) if is_partial else Discovery.complete(desired)
-    found = plan(discovery, observation, topology.policy, driver.rules, absence=AbsenceEvidence(clock=str))
+    found = plan(discovery, observation, topology.policy, driver.rules, absence=AbsenceEvidence(clock=float))
     numbers = {text(number): number for number in range(20) for text in (name, id_of)}
     return [(str(one.reason if one.kind == "refuse" else one.operation), numbers[one.node]) for one in found.actions]
 
@@ -556,7 +556,7 @@ def old_id(**fields):
 def test_dead_id_does_not_count_towards_max_prune_if_its_node_is_back_in_sync(changes, ran_on, policy, expected):
     nodes = {**healthy(), 7: old_id(), 8: old_id(), **changes}
     topology, driver, desired, observation = observed(nodes, range(1, 7), {"max_prune": 1, **policy}, {})
-    absence = AbsenceEvidence(clock=str, ran_on={id_of(old): name(new) for old, new in ran_on.items()})
+    absence = AbsenceEvidence(clock=float, ran_on={id_of(old): name(new) for old, new in ran_on.items()})
     found = plan(Discovery.complete(desired), observation, topology.policy, driver.rules, absence=absence)
     removals = [one for one in found.actions if "prune" in (one.kind, one.refused)]
     assert [str(one.reason if one.refused else one.operation) for one in removals] == [expected] * 2

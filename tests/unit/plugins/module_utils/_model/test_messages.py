@@ -55,7 +55,28 @@ EXAMPLES: dict[str, dict[str, Any]] = {
         },
         **{"call": "ring:join/1", "option": "connect"},
     },
-    "planner": {},
+    "planner": {
+        **{"since": NOW - 120, "due": NOW + 180, "by": NOW + 240, "until": NOW + 3600, "runs": 3, "gap": 91},
+        **{"source": "DNS", "seconds": 600, "missing": 20, "needed": 300, "window": "5 minutes", "confirmations": 2},
+        **{
+            "count": 2,
+            "recent": 1,
+            "max_prune": "50%",
+            "limit": 1,
+            "left": 1,
+            "min_nodes": 2,
+            "listed": 1,
+            "voters": 3,
+        },
+        **{"answering": 1, "desired": 3, "patterns": "db*", "pattern": "chat@*", "pod": "ops/kv-2", "library": "Horde"},
+        **{"entry": "chat@WEB4", "origin": "address", "field": "name", "first": "chat@web2", "loss": "<the loss>"},
+        **{"pause": "<the pause>", "problem": "<the state's error>", "obstacles": "<each obstacle>"},
+    },
+    "state": {
+        **{"since": NOW - 86400, "until": NOW + 29 * 86400, "by": "ann@laptop", "count": 2, "event": "node_down"},
+        **{"extra": ("chat@web4",), "lacking": ("chat@web5",), "path": "/var/lib/selfheal/chat"},
+        **{"failure": "<the run's error>", "problem": "<the error>"},
+    },
 }
 """An example of each fact, by area or by template. A fact that only chooses a part of a text needs none."""
 
@@ -68,6 +89,13 @@ def build_example(key: str, nodes: tuple[str, ...], has_options: bool) -> Findin
     )
     optional = set(re.findall(r"\{(\w+):[?!]", text)) - {"nodes"}
     needed = {*re.findall(r"\{(\w+)[:}]", text), *re.findall(r"\b(?:on|until)='(\w+)'", text)} - {"nodes"} - optional
+    text, known = repr(TEMPLATES[key]), {"observer": "chat@web1", **EXAMPLES[key.partition(".")[0]]}
+    optional = set(re.findall(r"\{(\w+):[?!]", text)) - {"nodes", "is_stuck"}
+    needed = (
+        {*re.findall(r"\{(\w+)[:}]", text), *re.findall(r"\b(?:on|until)='(\w+)'", text)}
+        - {"nodes", "keys", "is_stuck"}
+        - optional
+    )
     facts = {name: known[name] for name in needed}
     return Finding.from_template(
         key, nodes=nodes, **facts, **{one: known.get(one, True) for one in optional if has_options}

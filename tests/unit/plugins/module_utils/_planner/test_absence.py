@@ -5,7 +5,6 @@
 
 import copy
 import dataclasses
-import re
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
@@ -502,10 +501,10 @@ def test_refusal_says_how_many_more_runs_prune_the_member(gaps):
     poller, now, listed = Poller().record_poll(discovered(1, 2, 3, 4, 5), -10), 0, discovered(1, 2, 3, 4)
     for gap in (0, *gaps):
         poller.record_poll(listed, now := now + gap)
-    evidence = dataclasses.replace(poller.absences.build_absence_evidence(now), clock=str)
+    evidence = dataclasses.replace(poller.absences.build_absence_evidence(now), clock=float)
     actions = plan(listed, FIVE, FIVE_MINUTES, EXCLUSIVE, (), frozenset(), evidence).actions
     (refusal,) = (one for one in actions if one.reason)
-    runs, gap = map(int, re.search(r"after (\d+) more runs?\D+(\d+) s", refusal.detail).groups())
+    runs, gap = refusal.finding.facts["runs"], refusal.finding.facts["gap"]
     slower = copy.deepcopy(poller)
     for number in range(1, runs):
         assert reason_for(5, listed, slower.record_poll(listed, now + number * 3600).absences, now) == "not_yet"
@@ -517,9 +516,9 @@ def test_refusal_says_how_many_more_runs_prune_the_member(gaps):
 @pytest.mark.parametrize("ttl", [300, 150, 31])
 def test_advised_gap_outlasts_a_dns_cache(ttl):
     poller = Poller().record_poll(answered(0, 300, 1, 2, 3, 4), 0)
-    evidence = dataclasses.replace(poller.absences.build_absence_evidence(0), clock=str)
-    detail = refuse_until_due(name(5), FIVE, FIVE_MINUTES, evidence).cause
-    runs, gap = map(int, re.search(r"after (\d+) more runs?\D+(\d+) s", detail).groups())
+    evidence = dataclasses.replace(poller.absences.build_absence_evidence(0), clock=float)
+    facts = refuse_until_due(name(5), discovered(1, 2, 3, 4), FIVE, FIVE_MINUTES, evidence).facts
+    runs, gap = facts["runs"], facts["gap"]
     for now in range(gap, (runs + 1) * gap, gap):
         poller.record_poll(listed := answered(now, ttl, 1, 2, 3, 4), now)
     assert reason_for(5, listed, poller.absences, now) != "not_yet"

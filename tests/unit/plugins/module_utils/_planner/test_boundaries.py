@@ -78,7 +78,7 @@ def test_exactly_max_prune_members_may_leave(max_prune, recent, is_pruned):
 
 
 ANY_NAME = replace(AT_ONCE, scope=("*",), prune_live=True)
-WITH_STATE = AbsenceEvidence(clock=str)
+WITH_STATE = AbsenceEvidence(clock=float)
 
 
 class SyncedRules(VotingRules):
@@ -172,35 +172,46 @@ def test_member_stays_if_the_cluster_or_another_topology_objects(seen, absence, 
 
 
 @pytest.mark.parametrize(
-    ("seen", "absence", "reason", "detail"),
+    ("seen", "absence", "reason", "facts"),
     [
-        (table("ab", dead="x"), {"missing": {"x": 60.0}}, "not_desired", ""),
-        (table("ab", dead="x"), {"missing": {"x": 59.0}}, "not_yet", "not listed, can be pruned at -1.0, after"),
-        (table("ab", dead="x"), {"elapsed": {"x": 5.0}}, "not_yet", "missing since 5.0"),
-        (table("ab", dead="x", x={"lost": True}), {"elapsed": {"x": 5.0}}, "not_yet", "lost since 5.0"),
+        (table("ab", dead="x"), {"missing": {"x": 60.0}}, "not_desired", {}),
+        (table("ab", dead="x"), {"missing": {"x": 59.0}}, "not_yet", {"since": None, "due": -1}),
+        (table("ab", dead="x"), {"elapsed": {"x": 5.0}}, "not_yet", {"since": 5, "template": "planner.not_yet"}),
+        (
+            table("ab", dead="x", x={"lost": True}),
+            {"elapsed": {"x": 5.0}},
+            "not_yet",
+            {"since": 5, "template": "planner.not_yet.lost"},
+        ),
         (
             table("ab", dead="x"),
             {"missing": {"x": 99.0}, "stopped": {"x": 59.0}},
             "not_yet",
-            "stopped later, can be pruned at -1.0",
+            {"has_stopped": True, "due": -1},
         ),
-        (table("ab", dead="x"), {"missing": {"x": 99.0}, "stopped": {"x": 60.0}}, "not_desired", ""),
+        (table("ab", dead="x"), {"missing": {"x": 99.0}, "stopped": {"x": 60.0}}, "not_desired", {}),
         (
             table("ab", dead="x"),
             {"missing": {"x": 59.0}, "stopped": {"x": 99.0}},
             "not_yet",
-            "listed, can be pruned at -1.0",
+            {"has_stopped": False, "due": -1},
         ),
-        (table("ab", dead="x"), {"no_timers": "the state ends with the job"}, "no_memory", "cannot be counted"),
-        (table("abx"), {"missing": {"x": 89.0}}, "not_yet", "at -1.0, after 1 more run, in 1 s or later"),
-        (table("abx"), {"missing": {"x": 90.0}, "stopped": {"x": 0.0}}, "not_desired", ""),
-        (lettered("abx"), {}, "not_yet", "can be pruned at -90.0, after 3 more runs at least 30 s apart"),
-        (lettered("abx"), {"clock": None}, "not_yet", "the absence timer restarts with each run"),
+        (
+            table("ab", dead="x"),
+            {"no_timers": "the state ends with the job"},
+            "no_memory",
+            {"template": "planner.no_memory.delay"},
+        ),
+        (table("abx"), {"missing": {"x": 89.0}}, "not_yet", {"due": -1, "runs": 1, "gap": 1}),
+        (table("abx"), {"missing": {"x": 90.0}, "stopped": {"x": 0.0}}, "not_desired", {}),
+        (lettered("abx"), {}, "not_yet", {"due": -90, "runs": 3, "gap": 30}),
+        (lettered("abx"), {"clock": None}, "not_yet", {"template": "planner.not_yet.no_state"}),
     ],
 )
-def test_delay_counts_from_the_later_of_leaving_the_source_and_stopping(seen, absence, reason, detail):
+def test_delay_counts_from_the_later_of_leaving_the_source_and_stopping(seen, absence, reason, facts):
     action = removals("ab", seen, replace(WITH_STATE, **absence), absent_for=60.0, absent_for_live=90.0)["x"]
-    assert (action.reason, detail in action.detail) == (reason, True)
+    found = {"template": action.finding.template, **action.finding.facts} if action.finding else {}
+    assert (action.reason, {key: found.get(key) for key in facts}) == (reason, facts)
 
 
 @pytest.mark.parametrize(
@@ -250,7 +261,7 @@ def test_member_that_responds_counts_towards_min_nodes_even_if_a_peer_reports_it
 )
 def test_running_member_counts_as_draining_until_its_delay_is_over(reason, absent, changes, is_draining):
     rules = replace(PAIRWISE, comes_back=not changes.get("is_mesh", True))
-    absence = AbsenceEvidence({"x": absent}, clock=changes.get("clock", str))
+    absence = AbsenceEvidence({"x": absent}, clock=changes.get("clock", float))
     seen, policy = (
         lettered(changes.get("links", "abx")),
         replace(ANY_NAME, absent_for_live=60.0, min_nodes=changes.get("min_nodes", 1)),

@@ -19,12 +19,12 @@ DELAY = {"absent_for": 300.0, "absent_for_live": 300.0}
 
 def decide(policy=None, queries=2, **evidence):
     policy = replace(AT_ONCE, **{"confirmations": 2, **(policy or {})})
-    absence = AbsenceEvidence(**{"clock": lambda ago: f"+{-ago:g}", "omissions": {GONE: 1}, **evidence})
+    absence = AbsenceEvidence(**{"clock": lambda ago: -ago, "omissions": {GONE: 1}, **evidence})
     discovery = discovered(1, 2, 3, 4)
     earlier = (discovery,) * (queries - 1)
     actions = plan(discovery, mesh((1, 2, 3, 4, 5)), policy, EXCLUSIVE, earlier, frozenset(), absence).actions
     (action,) = (one for one in actions if one.node == GONE)
-    return action.reason if action.kind == "refuse" else action.kind, action.detail
+    return action.reason if action.kind == "refuse" else action.kind, action.finding
 
 
 @pytest.mark.parametrize(
@@ -51,26 +51,36 @@ def test_removal_needs_independent_answers_or_a_completed_delay_or_a_name(given,
 @pytest.mark.parametrize(
     ("given", "promise"),
     [
-        ({}, "+1.5, after 1 more run, in 2 s or later"),
-        ({"cached_for": 121.5, "last_poll_age": 21.5}, "+100, after 1 more run, in 122 s or later"),
-        ({"cached_for": 120, "omissions": {}}, "+240, after 2 more runs at least 120 s apart"),
-        ({"policy": DELAY, "cached_for": 120, "missing": {GONE: 0}}, "+360, after 3 more runs at least 120 s apart"),
-        ({"policy": DELAY, "cached_for": 120}, "+480, after 4 more runs at least 120 s apart"),
-        ({"policy": DELAY, "cached_for": 30, "missing": {GONE: 0}}, "+300, after 3 more runs at least 100 s apart"),
-        ({"policy": DELAY, "last_poll_age": 50}, "+300, after 3 more runs at least 100 s apart"),
+        ({}, (2, 1, 2)),
+        ({"cached_for": 121.5, "last_poll_age": 21.5}, (100, 1, 122)),
+        ({"cached_for": 120, "omissions": {}}, (240, 2, 120)),
+        ({"policy": DELAY, "cached_for": 120, "missing": {GONE: 0}}, (360, 3, 120)),
+        ({"policy": DELAY, "cached_for": 120}, (480, 4, 120)),
+        ({"policy": DELAY, "cached_for": 30, "missing": {GONE: 0}}, (300, 3, 100)),
+        ({"policy": DELAY, "last_poll_age": 50}, (300, 3, 100)),
     ],
 )
 def test_promise_counts_from_the_last_poll_and_allows_for_the_cache(given, promise):
-    assert decide(**given)[1].endswith(f"can be pruned at {promise}")
+    assert tuple(decide(**given)[1].facts[key] for key in ("due", "runs", "gap")) == promise
 
 
 @pytest.mark.parametrize(("policy", "advice"), [({}, "policy.confirmations: 1"), (DELAY, "policy.absent_for: 0")])
 def test_run_without_a_state_promises_nothing_and_names_the_option(policy, advice):
-    assert decide(policy, clock=None)[1].endswith(advice)
+    assert decide(policy, clock=None)[1].reason.endswith(advice)
 
 
 @pytest.mark.parametrize(
     ("problem", "cause"), [("", "requires a state directory"), ("the disk is full", "disk is full")]
 )
 def test_table_without_a_state_says_why(problem, cause):
-    assert cause in refuse_until_due("x", table("ab", dead="x"), AT_ONCE, AbsenceEvidence(state_problem=problem)).cause
+    assert (
+        cause
+        in refuse_until_due(
+            "x", discovered(), table("ab", dead="x"), AT_ONCE, AbsenceEvidence(state_problem=problem)
+        ).cause
+    )
+
+
+@pytest.mark.parametrize(("interval", "by"), [(0, None), (60, 365), (3600, 11115)])
+def test_time_of_the_disconnect_is_promised_only_under_a_schedule(interval, by):
+    assert decide(DELAY, interval=interval, missing={GONE: 0})[1].facts.get("by") == by

@@ -69,11 +69,12 @@ def test_leave_and_rejoin_is_refused_for_a_node_that_was_recently_connected():
     ]
 
 
-WITHHELD = {"x": "another list has removed it"}
+WHY = Refusal("why", Reason.SUPERSEDED)
+WITHHELD = {"x": WHY}
 
 
 def held(kind, node, operation=None, mesh="", is_due=False):
-    return [HoldStatus(Hold(kind, (node,), operation, "a loss", 0.0, mesh=tuple(mesh)), is_due, "held")]
+    return [HoldStatus(Hold(kind, (node,), operation, "a loss", 0.0, mesh=tuple(mesh)), is_due)]
 
 
 @pytest.mark.parametrize(
@@ -89,7 +90,7 @@ def held(kind, node, operation=None, mesh="", is_due=False):
         ({"recent_connects": {"x": 2}}, "unsteady", None, True),
         ({"withheld": WITHHELD}, "superseded", None, True),
         ({"withheld": WITHHELD, "is_mesh": False}, "superseded", None, True),
-        ({"withheld": {"y": "why"}}, None, None, True),
+        ({"withheld": {"y": WHY}}, None, None, True),
     ],
 )
 def test_each_gate_blocks_its_own_kinds_of_step(gates, connect, prune, may_settle):
@@ -131,7 +132,7 @@ ANY_NAME = replace(AT_ONCE, scope=("*",))
         ({"broken_paths": [blocked_path("a", "x")]}, {"x": "no_path"}),
         ({"dispute": "the pods' lists differ"}, {"p": "superseded"}),
         ({"withheld": WITHHELD}, {"x": "superseded"}),
-        ({"withheld": {"p": "why", "z": "why"}}, {}),
+        ({"withheld": {"p": WHY, "z": WHY}}, {}),
     ],
 )
 def test_gate_of_one_node_leaves_the_other_steps_in_a_mesh(gates, expected):
@@ -142,7 +143,7 @@ def test_gate_of_one_node_leaves_the_other_steps_in_a_mesh(gates, expected):
 
 def plan_table(listed, seen, **gates):
     rules, gates = VotingRules(reversible=False), replace(NO_STORED_STATE, is_mesh=False, **gates)
-    return plan(listing(listed), seen, ANY_NAME, rules, absence=AbsenceEvidence(clock=str), gates=gates)
+    return plan(listing(listed), seen, ANY_NAME, rules, absence=AbsenceEvidence(clock=float), gates=gates)
 
 
 @pytest.mark.parametrize("gate", ["held", "superseded"])
@@ -154,7 +155,7 @@ def test_node_that_may_not_join_a_table_does_not_delay_the_next_node(gate):
 
 
 def test_withheld_node_is_not_used_to_connect_the_other_nodes():
-    gates = replace(NO_STORED_STATE, withheld={"a": "why"})
+    gates = replace(NO_STORED_STATE, withheld={"a": WHY})
     found = plan(listing("abc"), lettered("a b c"), ANY_NAME, EXCLUSIVE, gates=gates)
     assert [{action.observer, action.node} for action in found.connects] == [{"b", "c"}]
     assert [(one.node, one.refused, one.detail) for one in found.refusals] == [("a", CONNECT, "why")]

@@ -82,7 +82,7 @@ def test_dead_node_is_no_guest(discovery):
 def test_advice_to_update_the_list_is_given_only_if_no_generated_source_could_list_the_guest(basename, is_advised):
     listings = SourceListing("written", THREE), SourceListing("live", frozenset(["b@h"]), basename, is_generated=True)
     discovery = generated(THREE).derive(listings=listings)
-    absence = AbsenceEvidence(clock=str)
+    absence = AbsenceEvidence(clock=float)
     actions = plan(discovery, mesh((1, 2, 3, 4)), AT_ONCE, PAIRWISE, absence=absence, guests=names(4)).actions
     (kept,) = (one for one in actions if one.node == name(4))
     assert (kept.reason, "update your node list" in kept.detail) == ("guest", is_advised)
@@ -149,7 +149,7 @@ def test_scope_that_the_refusal_suggests_lets_the_next_run_prune(tmp_path):
     before = Runs(tmp_path, Cluster(FOUR), policy={"scope": None})
     before.converge(generated(FOUR))
     (refusal,) = before.converge(generated(THREE))["refusal_causes"]
-    scope = yaml.safe_load(refusal["detail"].partition("such as ")[2])
+    scope = yaml.safe_load(refusal["detail"].partition("such as ")[2].removesuffix("."))
     before.clock.advance(60)
     after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": scope, **NO_DELAY})
     assert pruned(after.converge(generated(THREE))) == [name(4)]

@@ -29,7 +29,7 @@ from tests.harness.planner import plan, verdicts_of
 
 POLICY = Policy(scope=("*",), max_prune="100%", confirmations=1)
 LIVE = replace(POLICY, prune_live=True, drain=True)
-WITH_STATE = AbsenceEvidence(clock=str)
+WITH_STATE = AbsenceEvidence(clock=float)
 NAMES = [f"kv{number}" for number in range(1, 8)]
 
 
@@ -227,7 +227,7 @@ def test_absence_timer_of_a_member_uses_its_discovered_name_and_not_its_member_n
         cluster.add(name)
     cluster.members["kv3"].runs = False
     policy = replace(POLICY, absent_for=600.0, absent_for_live=600.0)
-    known = AbsenceEvidence(missing={"node3": 5.0, "kv3": 9000.0}, known={"3": "node3"}, clock=str)
+    known = AbsenceEvidence(missing={"node3": 5.0, "kv3": 9000.0}, known={"3": "node3"}, clock=float)
     found, _rules = planned(cluster, NAMES[:2], policy, known)
     assert [(action.node, action.reason) for action in found.refusals] == [("kv3", "not_yet")]
 

@@ -212,7 +212,7 @@ def test_removal_that_only_awaits_its_second_answer_is_not_tried_by_name():
         (refuse("not_yet"), PAIRWISE, False),
         (refuse("prune_live"), PAIRWISE, True),
         (refuse("drain", kind=CONNECT), VOTING, False),
-        (refuse("last_copy", finding=Refusal("why", Reason.LAST_COPY), doubted=("q",)), VOTING, False),
+        (refuse("no_path", kind=CONNECT, finding=Refusal("why", Reason.NO_PATH)), VOTING, False),
     ],
 )
 def test_only_refusals_that_an_option_may_override_are_explained(refusal, rules, is_explained):

@@ -33,6 +33,6 @@ DEAD, PENDING = table("ab", dead="c"), {"pending_pods": frozenset({"ns/kv-2"})}
     ],
 )
 def test_member_stays_if_a_pending_pod_may_have_its_data(found, seen, pods, remove, stays):
-    absence, policy = AbsenceEvidence(pods=pods, clock=str), replace(POLICY, remove=remove)
+    absence, policy = AbsenceEvidence(pods=pods, clock=float), replace(POLICY, remove=remove)
     planned = plan(listing("ab").derive(**found), seen, policy, VotingRules(reversible=False), absence=absence)
     assert ("still_running" in [one.reason for one in planned.refusals]) == stays

@@ -8,9 +8,11 @@ import random
 from itertools import permutations
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import find_connected_groups
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.candidates import undesired_members
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
 from hypothesis import Phase, given, settings
@@ -116,7 +118,10 @@ def test_member_that_only_another_list_has_had_is_never_pruned_without_its_name(
 
 @given(scenarios() | arbitrary_scenarios(), some_names)
 def test_withheld_node_is_on_neither_end_of_a_connect(scenario, withheld) -> None:
-    found = plan(*scenario, gates=dataclasses.replace(NO_STORED_STATE, withheld=dict.fromkeys(withheld, "why")))
+    found = plan(
+        *scenario,
+        gates=dataclasses.replace(NO_STORED_STATE, withheld=dict.fromkeys(withheld, Refusal("why", Reason.SUPERSEDED))),
+    )
     assert withheld.isdisjoint(end for action in found.connects for end in (action.node, action.observer))
 
 

@@ -121,10 +121,8 @@ def test_max_prune_counts_recent_prunes() -> None:
     recent = frozenset([name(9)])
     found = plan(discovered(1, 2, 3, 4), FIVE, policy, EXCLUSIVE, recently_pruned=recent)
     assert [action.reason for action in found.refusals] == ["max_prune"]
-    assert all(
-        fact in found.refusals[0].detail
-        for fact in ("2 of the members would be pruned", "1 pruned in the last 5 minutes")
-    )
+    facts = found.refusals[0].finding.facts
+    assert (facts["count"], facts["recent"], facts["limit"], facts["can_wait"]) == (1, 1, 1, True)
     assert not found.prunes
 
 

@@ -111,7 +111,7 @@ def test_pairwise_mesh_waits_for_synchronisation_only_while_no_member_is_silent(
 
 
 def test_fence_is_not_advised_for_a_node_with_horde():
-    rules, absence = replace(EXCLUSIVE, can_fence=True), AbsenceEvidence(returned=frozenset("c"), clock=str)
+    rules, absence = replace(EXCLUSIVE, can_fence=True), AbsenceEvidence(returned=frozenset("c"), clock=float)
     (refusal,) = plan(listing("ab"), lettered("abc", c={"fragile": "Horde"}), POLICY, rules, absence=absence).refusals
     assert "policy.fence" not in refusal.detail
 

@@ -27,7 +27,7 @@ def connects(nodes, rejoin=False):
 
 
 def hold(nodes, mesh, is_due=False):
-    return HoldStatus(Hold(CONNECT, tuple(nodes), None, "links were lost", 0.0, mesh=tuple(mesh)), is_due, "held")
+    return HoldStatus(Hold(CONNECT, tuple(nodes), None, "links were lost", 0.0, mesh=tuple(mesh)), is_due)
 
 
 def kept_out(links, nodes, broken="", holds=(), is_mesh=True):

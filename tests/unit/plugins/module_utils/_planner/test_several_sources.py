@@ -144,7 +144,7 @@ def test_old_node_of_a_source_below_min_nodes_may_drain_during_its_delay():
     wanted = topology(pods(), pods(), min_nodes=3, absent_for=300)
     discovery = unite(wanted.source.parts, [discovered(1, 2, 3), discovered(4, 5)])
     for absent, is_draining in ((299, True), (300, False)):
-        absence = AbsenceEvidence({name(9): absent}, elapsed={name(9): absent}, clock=str)
+        absence = AbsenceEvidence({name(9): absent}, elapsed={name(9): absent}, clock=float)
         (refusal,) = plan(discovery, mesh((1, 2, 3, 4, 5, 9)), wanted.policy, PAIRWISE, absence=absence).refusals
         assert (refusal.reason, refusal.is_draining) == ("min_nodes", is_draining)
 

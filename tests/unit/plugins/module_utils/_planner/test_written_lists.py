@@ -6,9 +6,11 @@
 from dataclasses import replace
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import SourceListing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import NO_STORED_STATE
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.named_removals import find_removable_members
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.obstacles import explain_obstacles
@@ -30,7 +32,7 @@ DELAY = {"absent_for": 300.0, "absent_for_live": 300.0, "absent_from_generated":
 
 def planner(discovery, **evidence):
     def plan_with(policy, seen, rules):
-        absence = AbsenceEvidence(clock=str, once_listed=seen.members, **evidence)
+        absence = AbsenceEvidence(clock=float, once_listed=seen.members, **evidence)
         return plan(discovery, seen, policy, rules, StoredFacts(NO_STORED_STATE, absence))
 
     return plan_with
@@ -199,27 +201,27 @@ def test_member_that_only_another_list_has_had_needs_its_name(discovery, seen, p
     ("missing", "restarted", "policy", "expected"),
     [
         (299.0, GONE, {}, ("not_yet", "the schedule lists it")),
-        (299.0, name(5), {}, ("not_yet", "can be pruned at")),
+        (299.0, name(5), {}, ("not_yet", "more run")),
         (300.0, GONE, {}, ("not_desired", "does not list")),
         (0.0, GONE, NAMED, ("not_desired", "does not list")),
     ],
 )
 def test_no_time_is_promised_while_a_schedule_restarts_the_delay(missing, restarted, policy, expected):
-    evidence = {"missing": {GONE: missing}, "restarted": {restarted: "the schedule lists it"}}
+    evidence = {"missing": {GONE: missing}, "restarted": {restarted: Refusal("the schedule lists it", Reason.NOT_YET)}}
     action = decide(seen=DEAD, evidence=evidence, **DELAY, **policy)
-    texts = ("the schedule lists it", "can be pruned at", "does not list")
+    texts = ("the schedule lists it", "more run", "does not list")
     assert (action.reason, *(text for text in texts if text in action.detail)) == expected
 
 
 @pytest.mark.parametrize(("key", "reason"), [("restarted", "not_yet"), ("of_other_lists", "superseded")])
 def test_facts_of_other_lists_are_found_under_the_name_in_the_source(key, reason):
-    evidence = {"known": {"x": "host"}, key: {"host": "why"}}
+    evidence = {"known": {"x": "host"}, key: {"host": Refusal("why", Reason.NOT_YET) if key == "restarted" else "why"}}
     action = decide(listing("abc"), table("abc", dead="x"), VOTING, evidence, "x", scope=("*",), **DELAY)
-    assert (action.reason, action.detail) == (reason, "why")
+    assert (action.reason, action.detail[:3]) == (reason, "why")
 
 
 def test_delay_promises_no_time_if_the_member_would_stay_after_it():
-    assert "can be pruned at" in decide(discovery=GENERATED, **DELAY).detail
+    assert "due" in decide(discovery=GENERATED, **DELAY).finding.facts
     waiting = decide(discovery=GENERATED, seen=HORDE, **DELAY)
     assert waiting.reason == "not_yet"
     assert "also stay after the delay: the node or its peers have loaded Horde" in waiting.detail

@@ -236,7 +236,7 @@ def test_lost_data_holds_the_step_until_a_person_clears_it(tmp_path, monkeypatch
 
 def test_hold_covers_only_its_own_operation():
     hold = Hold(PRUNE, (X,), RedisOperation.DRAIN.value, "keys were lost", 0.0)
-    gates = replace(NO_STORED_STATE, holds=[HoldStatus(hold, False, "held")])
+    gates = replace(NO_STORED_STATE, holds=[HoldStatus(hold, False)])
     drain = Action(PRUNE, X, Reason.NOT_DESIRED, operation=RedisOperation.DRAIN)
     forget = drain._replace(operation=Operation.FORGET)
     assert (gates.refuse_action_if_held(drain).reason, gates.refuse_action_if_held(forget)) == (Reason.HELD, forget)

@@ -118,6 +118,7 @@ def assert_promise_is_not_overdue(report, later):
         if run.began - counted_at >= promise.gap:
             counted_at, counted = run.ended, counted + 1
         assert counted < promise.runs or run.began < promise.due, f"the promise was broken: {report.detail}"
+        assert run.ended < report.facts.get("by", float("inf")), f"the schedule is too late: {report.detail}"
 
 
 def has_way_out(report):

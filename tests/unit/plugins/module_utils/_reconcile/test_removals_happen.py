@@ -4,8 +4,6 @@
 """Removals behind DNS caches. ``test_removal_properties.py`` draws many more cases at random."""
 
 import random
-import re
-from datetime import UTC, datetime
 
 import pytest
 
@@ -17,7 +15,6 @@ from .._planner.plans import discovered, name, names
 
 LEAVING = name(5)
 DNS = {"strategy": "dns", "config": {"query": "app.example.test", "node_basename": "app"}}
-PROMISE = re.compile(r"can be pruned at (.{16}) UTC, after (\d+) more runs?\D+(\d+) s")
 
 
 class RunsOfSource(Runs):
@@ -69,8 +66,8 @@ def assert_promise_is_kept(scene):
         assert scene.is_gone
         return
     assert refusals(result) == {LEAVING: "not_yet"}
-    time, count, gap = PROMISE.search(explain(result)).groups()
-    due = datetime.fromisoformat(time).replace(tzinfo=UTC).timestamp() + 60  # the report omits the seconds
+    (facts,) = (one["facts"] for one in result["findings"] if one["code"] == "not_yet")
+    due, count, gap = -(-facts["due"] // 60) * 60, facts["runs"], facts["gap"]
     latest, counted_at, counted = due + int(count) * (scene.interval + 40), scene.clock().wall, 0
     while not scene.is_gone:
         assert counted < int(count) or scene.began < due, "the time and the runs have passed"

@@ -64,7 +64,7 @@ def test_verdict_is_no_node_answers_if_all_nodes_are_unreachable() -> None:
 
 def while_draining(discovery, observation, seconds=0.0, **policy):
     """Return the verdict with the default limits and a delay of 300 s, of which ``seconds`` have passed."""
-    absence = AbsenceEvidence(dict.fromkeys(observation.members - discovery.names, seconds), clock=str)
+    absence = AbsenceEvidence(dict.fromkeys(observation.members - discovery.names, seconds), clock=float)
     limits = replace(AT_ONCE, **{"absent_for_live": 300.0, "max_prune": "34%", **policy})
     planned = plan(discovery, observation, limits, EXCLUSIVE, absence=absence)
     return verdicts_of(discovery, observation, planned)[0]

@@ -32,7 +32,8 @@ def refusing(action: str, reason: str, detail: str = "", **more: Any) -> Topolog
 @pytest.mark.parametrize("width", [0, 60])
 def test_refusal_keeps_its_lines_and_its_command_although_the_run_failed_with_it(width: int) -> None:
     failure = {"failed": True, "msg": f"remove: c stays (last_copy): {DETAIL}", "memory": {"missing": {"c": TIME}}}
-    mq = refusing("prune", "last_copy", DETAIL, **failure)
+    fatal = {"code": "last_copy", "nodes": ["c"], "action": "prune", "cause": DETAIL, "fatal": True}
+    mq = refusing("prune", "last_copy", DETAIL, findings=[fatal], **failure)
     lines = [line.text for line in format_report_table([mq], width=width)]
     assert lines[-2:] == ["    - queue orders", f"    {COMMAND}"]
     assert " ".join(" ".join(lines).split()).count("the only replicas") == 1
