@@ -24,6 +24,7 @@ SNAPSHOTS = Path(__file__).with_name("messages.txt")
 TEMPLATES = {f"{area}.{name}": one for area, load in AREAS.items() for name, one in load().items()}
 NOW = 1_799_547_900.0  # 2027-01-10 02:25 UTC
 REPORT = Renderer(lambda name: name.partition("@")[2] or name, now=NOW)
+BUILT_IN = {"nodes", "keys", "is_stuck"}
 CONNECTION = {"evidence": ("10.0.0.4:9100",), "error": "the system's error", "alert": "unknown ca", "seconds": 5}
 EXAMPLES: dict[str, dict[str, Any]] = {
     "members": {"since": NOW - 900, "until": NOW + 7200, "restarted": ("chat@web1",)},
@@ -87,15 +88,8 @@ def build_example(key: str, nodes: tuple[str, ...], has_options: bool) -> Findin
         repr(TEMPLATES[key]),
         {"observer": "chat@web1", **EXAMPLES[key.partition(".")[0]], **EXAMPLES.get(key, {})},
     )
-    optional = set(re.findall(r"\{(\w+):[?!]", text)) - {"nodes"}
-    needed = {*re.findall(r"\{(\w+)[:}]", text), *re.findall(r"\b(?:on|until)='(\w+)'", text)} - {"nodes"} - optional
-    text, known = repr(TEMPLATES[key]), {"observer": "chat@web1", **EXAMPLES[key.partition(".")[0]]}
-    optional = set(re.findall(r"\{(\w+):[?!]", text)) - {"nodes", "is_stuck"}
-    needed = (
-        {*re.findall(r"\{(\w+)[:}]", text), *re.findall(r"\b(?:on|until)='(\w+)'", text)}
-        - {"nodes", "keys", "is_stuck"}
-        - optional
-    )
+    optional = set(re.findall(r"\{(\w+):[?!]", text)) - BUILT_IN
+    needed = {*re.findall(r"\{(\w+)[:}]", text), *re.findall(r"\b(?:on|until)='(\w+)'", text)} - BUILT_IN - optional
     facts = {name: known[name] for name in needed}
     return Finding.from_template(
         key, nodes=nodes, **facts, **{one: known.get(one, True) for one in optional if has_options}
