@@ -238,7 +238,7 @@ class ReconcileLoop:
                 raise
             problem = str(error)
         finally:
-            self._harm = "; ".join(self._reconciler.record.harm) or self._harm
+            self._harm = "\n".join(self._reconciler.record.harm) or self._harm
             result = self._history.record_run_end(problem, self._reconciler.state_problems)
             self._flush_events()
         self._observer.record_round(result, problem)

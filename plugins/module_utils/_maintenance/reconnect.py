@@ -103,7 +103,7 @@ class Reconnector:
             watch.conclude(harm, self._record)
             await watch.undo_connects(observation, self._record)
         if self._record.harm:
-            raise RoundAborted(f"{'; '.join(self._record.harm)}. A converge run reconnects the other members")
+            raise RoundAborted("\n".join((*self._record.harm, "A converge run reconnects the other members")))
         if harm:
             cause = f"{harm.loss}, but the cause is unclear, because {harm.doubt}"
             self._state.warn(Finding(cause, Code.HARM_SUSPECTED))

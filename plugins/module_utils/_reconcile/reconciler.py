@@ -160,7 +160,7 @@ class Reconciler:
     def _check_outcome(self, check_mode: bool) -> None:
         """Raise RoundAborted if the rounds have ended with a result that fails the run."""
         if self.record.harm:
-            raise RoundAborted("; ".join(self.record.harm))
+            raise RoundAborted("\n".join(self.record.harm))
         self._named.fail_if_one_stays(self.record, check_mode)
         must_reach_all = self._topology.policy.on_unreachable == "fail"
         if must_reach_all and self.record.has_unreachable_desired_node(READY):

@@ -289,4 +289,8 @@ def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: S
         return isinstance(one.code, Reason) or one.code in _IN_EVERY_REPORT or is_about_unreachable_nodes(one)
 
     messages = {one: entry["message"] for one, entry in zip(findings, result["findings"], strict=True)}
+    # The report ends with the command that removes the guests.
+    messages |= {
+        one: PLAIN.message(one, with_step=False) for one in findings if one.template and one.code == Code.GUESTS
+    }
     return _with_topology(topology, (messages[one] for one in findings_to_warn_of(findings) if not is_in_report(one)))

@@ -25,7 +25,9 @@ def problem_messages(result: TopologyResult, with_quorum: bool = True) -> Iterat
     # If no node answers, the messages about the nodes replace the run's error.
     failure = "" if result.verdict == Verdict.NO_NODE_ANSWERS and result.unreachable else result.brief_failure
     if failure:
-        yield Message("; ".join(mask_tracked_secrets(failure).splitlines()))
+        first, *further = mask_tracked_secrets(failure).splitlines()
+        has_command = any(one.code == Code.STEP_DID_HARM for one in result.findings)
+        yield Message(first, further=further) if has_command else Message("; ".join((first, *further)))
     if with_quorum and result.table and result.table.data["tolerance"] < 1 and len(result.table.voters) > 2:
         yield Message(describe_quorum(result, result.table).label)
     yield from _first_reasons(result)

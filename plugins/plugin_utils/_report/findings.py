@@ -4,6 +4,7 @@
 """Builds the messages on refused actions, unreachable nodes and discovery problems that all report formats use."""
 
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from ...module_utils._io.text import make_printable
@@ -49,13 +50,15 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
         if (with_fatal or not one.is_fatal) and not is_repeated_by_refusal(one, refused):
             # Only a fault of the network could be between the controller and the node alone.
             is_tried = one.code in _NETWORK_CODES and not failed.isdisjoint(one.nodes)
-            tried = " (a member also failed to connect)" if is_tried else ""
+            is_stale = not one.advice and all(may_be_stale(name, one, result) for name in one.nodes)
+            notes = [*["A member also failed to connect"] * is_tried, *[DELETE_IF_GONE] * is_stale]
+            if one.template:
+                yield describe(replace(one, remedy=". ".join(filter(None, (one.remedy, *notes)))), result)
+                continue
             subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
             subject = "cannot use" if one.code in OUTSIDE_CODES else subject
-            subject = "" if one.template else f"{subject} {result.abbreviate_display_names(one.nodes)}: "
-            text = f"{subject}{one.reason}{tried}"
-            is_stale = not one.advice and all(may_be_stale(name, one, result) for name in one.nodes)
-            yield Message(f"{text}. {DELETE_IF_GONE}" if is_stale else text, one.nodes)
+            text = f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}"
+            yield Message(". ".join((text, *notes)), one.nodes)
 
 
 def may_be_gone(finding: Finding, result: TopologyResult) -> bool:

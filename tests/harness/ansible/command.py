@@ -143,6 +143,9 @@ class Ansible:
     def paste(self, run: Run, purpose: str) -> Run:
         """Give a shell the command that a run has printed on the line that starts with ``purpose``."""
         (line,) = [one for one in run.stdout.splitlines() if one.startswith(purpose)]
+        return self.paste_line(line)
+
+    def paste_line(self, line: str) -> Run:
         return Run(*self._run([*self.prefix, "sh", "-c", line.partition(", run: ")[2]], self.environment))
 
     def task(self, module: str, *arguments: str, **options: Any) -> Run:

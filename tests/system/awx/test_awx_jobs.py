@@ -183,7 +183,7 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
 
         def approve(preview: Job) -> bool:
             assert preview.stats["artifact_data"]["converge_remove"] == {"chat": [chat[3].name]}
-            assert "a person must approve the removal by name" in " ".join(preview.output.split())
+            assert "prune_off" in " ".join(preview.output.split())
             assert "ansible-playbook" not in preview.output
             assert "now, approve the request that this workflow makes next" in preview.output
             assert "launch the workflow" not in preview.output

@@ -99,8 +99,8 @@ def test_delay_before_a_prune_names_the_variable_that_ends_it(ansible):
         converge(nodes)
         shown = converge(nodes[:2])
         assert " is leaving" in shown, shown
-        (option,) = re.findall("To do it now, run converge with (.*)", shown)
-        assert f"; pruned {nodes[2].name}" in converge(nodes[:2], *shlex.split(option))
+        (line,) = re.findall("^To remove .*", shown, re.MULTILINE)
+        assert f"; pruned {nodes[2].name}" in ansible.paste_line(line).ok().stdout
 
 
 def test_printed_command_keeps_the_variables_that_may_select_the_cluster(ansible):

@@ -159,7 +159,7 @@ def test_each_problem_is_printed_only_once(ansible: Ansible, tmp_path: Path, way
         run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
     for fact in ("app@127.0.0.99 is unreachable: ", f"refused to prune {nodes[2].name}: prune_off: "):
         assert run.output.count(fact) == 1, run.output
-    assert run.output.count("(a member also failed to connect)") == 1
+    assert " ".join(run.output.split()).count("A member also failed to connect") == 1
     assert "[WARNING]" not in run.output
 
 

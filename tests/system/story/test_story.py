@@ -71,6 +71,6 @@ def test_awx_job_without_state_says_that_it_keeps_a_retired_member() -> None:
         place.list_hosts(site.machines[:2])
         output = " ".join(place.run().split())
         assert len(members_on(site.machines[2])) == 3
-        assert "chat@web3: the node runs, and no state shows that the source has ever listed it" in output
-        assert "name it in converge_remove" in output
+        assert "chat@web3 stays as a guest" in output
+        assert "converge_remove" in output
         assert "the hook on_event misses the changes between jobs" in output

@@ -48,7 +48,7 @@ class Holds:
         return f"{self._renderer.message(hold.refusal, with_step=False)}\n{self._renderer.step(hold.refusal)}"
 
     def describe_release(self, hold: Hold) -> str:
-        return self._renderer.remedy(hold.refusal)
+        return f"{self._renderer.advice(hold.refusal)}.\n{self._renderer.step(hold.refusal)}"
 
     def summarize(self) -> list[HoldResult]:
         """Return the holds that are in force, for the module's result."""

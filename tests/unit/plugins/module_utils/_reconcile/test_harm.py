@@ -226,7 +226,7 @@ def test_lost_data_holds_the_step_until_a_person_clears_it(tmp_path, monkeypatch
         assert runs.converge(listed)["memory"]["holds"] == []
         assert any("2,999 keys were evicted. The step is not held" in text for text in runs.warnings)
         return
-    assert "2,999 keys were evicted. The step is held until you fix the cause" in harm_of(runs, listed)
+    assert "2,999 keys were evicted. The step is held until you have fixed the cause" in harm_of(runs, listed)
     runs.cluster.isolate(X)
     runs.clock.advance(30 * 86400)
     assert refusals(runs.converge(listed)) == {X: "held"}

@@ -268,16 +268,16 @@ def test_run_by_hand_promises_no_time_until_the_schedule_is_installed_again(tmp_
     runs(SCHEDULE).converge(OLD)
     for run in (runs("laptop").converge, runs("laptop").inspect):
         text = detail(run(names(1, 2)))
-        assert ("can be pruned" in text, "install the schedule again" in text) == (False, True)
+        assert ("be disconnected" in text, "install the schedule again" in text) == (False, True)
     runs(SCHEDULE).converge(names(1, 2))
-    assert "can be pruned" in detail(runs("laptop").inspect(names(1, 2)))
+    assert "be disconnected" in detail(runs("laptop").inspect(names(1, 2)))
     assert [pruned(runs(SCHEDULE, 200).converge(names(1, 2))) for _run in range(3)][-1] == [name(3)]
 
 
 def test_run_by_hand_promises_a_time_if_it_only_sees_the_live_source_change_before_the_schedule(tmp_path):
     runs = Copies(tmp_path, **dns(policy=DELAY))
     runs(SCHEDULE).converge(generated(OLD))
-    assert "can be pruned" in detail(runs("laptop").inspect(generated(names(1, 2))))
+    assert "be disconnected" in detail(runs("laptop").inspect(generated(names(1, 2))))
 
 
 def test_status_from_an_old_checkout_does_not_restart_the_schedules_delay(tmp_path):
