@@ -22,6 +22,7 @@ from pathlib import Path
 from types import CodeType, FunctionType
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.lazy_imports import load_code_for_loops
 from hypothesis import Phase, settings
 
 from .mutant import Mutant
@@ -49,6 +50,7 @@ class Runner:
             return None  # pytest reports the errors of the collection
         self._session = session
         self._find_functions()
+        load_code_for_loops()  # or each fork would import the code again
         gc.freeze()
         with tempfile.TemporaryDirectory() as self._scratch:
             print(f"Running {len(session.items)} tests on the original code", flush=True)
