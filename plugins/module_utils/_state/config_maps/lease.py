@@ -56,6 +56,7 @@ class Lease(Lock):
     async def acquire(self, timeout: float) -> str | None:
         now = asyncio.get_running_loop().time
         end = now() + timeout
+        self._object.expire_cache()  # a run that already has the lease must also see a new pause
         while not self._run:
             holder = self._try_to_acquire()
             if not holder or now() >= end:

@@ -55,7 +55,7 @@ class MaintenanceRecords:
         }
 
     def end_for_lost_members(self, table: MemberTable | None) -> bool:
-        """Delete the records that would keep a lost member from being replaced. Return True if there were any."""
+        """Delete the records that would keep a lost member from being replaced. Return True if any were deleted."""
         lost = self._records_of_lost_members(table)
 
         def delete(state: State) -> None:
@@ -63,7 +63,7 @@ class MaintenanceRecords:
 
         if lost:
             self._store.update(delete)
-        return bool(lost)
+        return bool(lost) and not self._store.is_unusable  # the next round would read the records again
 
     def _records_of_lost_members(self, table: MemberTable | None) -> list[MaintenanceRecord]:
         """Return the records that a failed rolling restart has left for members whose data is declared lost."""
