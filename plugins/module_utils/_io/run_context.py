@@ -67,7 +67,7 @@ class RunContext(NamedTuple):
 
 
 BY_HAND = RunContext()
-_OF_PLAY = ("inventories", "named_hosts", "is_reported", "needs_lasting_state", "command")
+_OF_PLAY = ("is_scheduled", "inventories", "named_hosts", "is_reported", "needs_lasting_state", "command")
 
 
 def read_run_context(variables: Mapping[str, Any] = frozendict(), added: dict[str, str] | None = None) -> RunContext:
@@ -81,7 +81,8 @@ def read_run_context(variables: Mapping[str, Any] = frozendict(), added: dict[st
     launch, schedule = facts.pop("launch", {}), environment.get(SCHEDULE_VARIABLE, "")
     if variables:
         facts = {"inventories": tuple(map(str, variables.get("ansible_inventory_sources") or ()))}
-    context = RunContext("", bool(schedule), schedule, _TRIAL_VARIABLE in environment, **facts)
+    is_scheduled = facts.pop("is_scheduled", bool(schedule))  # sudo and SSH drop the schedule's own variables
+    context = RunContext("", is_scheduled, schedule, _TRIAL_VARIABLE in environment, **facts)
     if environment.get("JOB_ID") and (environment.get("AWX_HOST") or environment.get("AWX_PRIVATE_DATA_DIR")):
         awx = AwxJob(**{**(read_launch(variables) or launch), "id": environment["JOB_ID"]})
         is_trial = context.is_trial or awx.is_trial

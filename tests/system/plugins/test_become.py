@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which settings make the collection's steps on the controller use ``become``. Every use of it fails here."""
+"""Which settings make the collection's steps on the controller use ``become``, and what a module then knows."""
 
 import json
 import re
@@ -50,3 +50,22 @@ def test_only_a_topologys_own_variables_and_the_command_line_turn_on_become(
         (ansible.home / name).write_text(text)
     run = ansible.playbook(f"selfheal.cluster.{playbook}", "-i", "app.cluster.yml", "-i", "hosts", *arguments)
     assert set(re.findall(r"^fatal: \[(\w+)\].*become success", run.stdout, re.MULTILINE)) == expected, run.output
+
+
+@pytest.mark.parametrize("schedule", ["", "heal"])
+def test_module_with_become_knows_whether_a_schedule_has_started_it(ansible: Ansible, schedule: str) -> None:
+    """Otherwise it would count as a run by hand, which may remove the members that an old list has never had."""
+    sudo = ansible.home / "sudo"  # like the real one, it drops the environment
+    sudo.write_text('#!/bin/bash\nexec env -i PATH="$PATH" HOME="$HOME" LC_ALL=C.UTF-8 sh -c "${@: -1}"\n')
+    sudo.chmod(0o755)
+    options = {
+        "strategy": "static",
+        "config": {"nodes": []},
+        "policy": {"allow_empty": True},
+        "driver_config": {"cookie": "not-in-use"},
+        "memory": str(ansible.home / "state"),
+    }
+    task = {"selfheal.cluster.membership": options, "become": True, "become_exe": str(sudo)}
+    play = {"hosts": "localhost", "gather_facts": False, "tasks": [task]}
+    run = ansible.playbook([play], SELFHEAL_CLUSTER_SCHEDULE=schedule, ANSIBLE_BECOME_ALLOW_SAME_USER="true").ok()
+    assert bool(run.results[-1]["result"]["memory"]["scheduled"]) == bool(schedule)
