@@ -143,3 +143,129 @@
   original: can_poll = may_poll and any(one.has_ttl for one in strategies)
   mutated: can_poll = True and any(one.has_ttl for one in strategies)
   reason: Timing only. Polls only start a round early.
+- file: _reconcile/round.py
+  function: Round._check_claims_and_plan
+  original: is_exact = is_locked or (job.mode is RunMode.CHECK and bool(draft.plan.prunes))
+  mutated:
+    - is_exact = is_locked or (True and bool(draft.plan.prunes))
+    - is_exact = is_locked or (job.mode is RunMode.CHECK or bool(draft.plan.prunes))
+    - is_exact = is_locked or (job.mode is RunMode.CHECK and True)
+  reason: Timing only. A run that removes no member reads the other states again instead of using a cache.
+- file: _reconcile/round.py
+  function: Round._apply_and_verify
+  original: return _describe_work_left(remaining, has_steps, final.joins_first and not failed)
+  mutated: return _describe_work_left(remaining, has_steps, True and not failed)
+  reason: Timing only. A further round may put joins first, but the last round of a run never does.
+- file: _reconcile/round.py
+  function: Round._abort_if_no_node_responds
+  original:
+    - has_answer = any(why.code in OUTSIDE_CODES for why in observation.unreachable.values())
+    - fact = "can be used" if has_answer else "answered"
+  reason: Wording only.
+- file: _reconcile/round.py
+  function: Round._test_connects
+  original: return make_plan(self._job, draft._replace(broken_paths=draft.broken_paths + broken)) if broken else draft
+  mutated: return make_plan(self._job, draft._replace(broken_paths=draft.broken_paths + broken)) if True else draft
+  reason: The same inputs give the same plan.
+- file: _reconcile/job.py
+  function: Draft.has_work
+  original: return bool(self.plan.connects or self.plan.prunes) or self.has_unconfirmed_prunes
+  mutated: return bool(False or self.plan.prunes) or self.has_unconfirmed_prunes
+  reason: Timing only. Connects in a draft only decide whether a prune that the draft lacked gets its round at once.
+- file: _reconcile/discover.py
+  function: _query_source
+  original: 'with log_duration(repeat if attempt else "discover"):'
+  reason: Logging only.
+- file: _reconcile/planning.py
+  function: _read_facts
+  original: connects = job.connects.count_recent(observation) if is_final else {}
+  mutated: connects = job.connects.count_recent(observation) if True else {}
+  reason: Timing only. Drafts decide what the round waits for, and the final plan refuses these connects anyway.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh._observe_last_members
+  original: 'if draft.last_members and (found := await observe(job, late, reads_pauses=False)).observation.peer_lists:'
+  mutated: 'if True and (found := await observe(job, late, reads_pauses=False)).observation.peer_lists:'
+  reason: Timing only. The listed nodes are observed once more.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.wait_for_agreement.is_synchronising
+  original: return not one.has_settled and self._driver.rules.lacks_only_synchronisation(staying, one.observation)
+  mutated: return True and self._driver.rules.lacks_only_synchronisation(staying, one.observation)
+  reason: Timing only. A plan without a rejoin also leaves the wait for synchronisation to the next round.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.wait_for_agreement
+  original: 'if not (is_synchronising(draft) and any(action.rejoin for action in draft.plan.connects)):'
+  mutated: 'if not (is_synchronising(draft) and True):'
+  reason: Timing only. The round also waits longer if the rejoin is refused.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.report_prediction
+  original: 'if final.old_side:'
+  mutated: 'if True:'
+  reason: Without an old side, no handover is reported. The condition saves the prediction.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.verify.is_over
+  original: 'if not self._driver.rules.is_mesh:'
+  mutated:
+    - 'if True:'
+    - 'if False:'
+  reason: Timing only. It decides whether the round waits for a node on which it has taken no step.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.verify.is_over
+  original: has_lost_node = bool(applied.observation.incarnations and staying - draft.observation.processes)
+  mutated: has_lost_node = bool(True and staying - draft.observation.processes)
+  reason: Timing only. The round stops waiting earlier, and the next round plans the missing connects.
+- file: _reconcile/kinds/table.py
+  function: Table.verify
+  original: added, has_ended = pending_nodes(outcomes) - waiting, bool(outcomes) and not has_unknown_outcome(outcomes)
+  mutated: added, has_ended = pending_nodes(outcomes) - waiting, True and not has_unknown_outcome(outcomes)
+  reason: If no step was started, no change is pending.
+- file: _reconcile/round.py
+  function: Round._only_report
+  original: final = self._check_claims_and_plan(draft, is_locked=False)
+  mutated: final = self._check_claims_and_plan(draft, is_locked=True)
+  reason: Timing only. A run that removes no member reads the other states again instead of using a cache.
+- file: _reconcile/round.py
+  function: Round._apply_and_verify.observe_between_stages
+  original: seen = await observe(job, final, reads_pauses=False)
+  mutated: seen = await observe(job, final, reads_pauses=True)
+  reason: Timing only. The other states are searched for a pause once more.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh._observe_last_members
+  original: 'if draft.last_members and (found := await observe(job, late, reads_pauses=False)).observation.peer_lists:'
+  mutated: 'if draft.last_members and (found := await observe(job, late, reads_pauses=True)).observation.peer_lists:'
+  reason: Timing only. The other states are searched for a pause once more.
+- file: _reconcile/round.py
+  function: Round._ask_for_fresh_look
+  original: return self._earlier._replace(needs_fresh_look=True, broken_paths=(draft or self._earlier).broken_paths)
+  mutated: return self._earlier._replace(needs_fresh_look=True, broken_paths=(False or self._earlier).broken_paths)
+  reason: Timing only. The next round plans the same connects, and tests their paths again.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.begin_stage
+  original: needs_state = self._driver.rules.comes_back or any(action.kind == PRUNE for action in stage)
+  mutated: needs_state = self._driver.rules.comes_back or all(action.kind == PRUNE for action in stage)
+  reason: A stage is never empty, and its actions are all of one kind.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.verify
+  original: staying = {one for one in applied.observation.processes if one[0] not in pruned_nodes(outcomes)}
+  mutated: staying = {one for one in applied.observation.processes if True}
+  reason: Timing only. The round stops waiting earlier, and the next round plans the missing connects.
+- file: _reconcile/discover.py
+  function: renew_stale_answers
+  original: break
+  mutated: continue
+  occurrence: [1, 2]
+  reason: The second pass ends at the same condition.
+- file: _reconcile/discover.py
+  function: renew_stale_answers
+  original: delay = max(one.ttl for one in stale) + 1 if waits_for_ttl else _MIN_DNS_INTERVAL
+  mutated: delay = min(one.ttl for one in stale) + 1 if waits_for_ttl else _MIN_DNS_INTERVAL
+  reason: Timing only. An answer that may still have expired leaves the prune to a later run.
+- file: _reconcile/observe.py
+  function: observe
+  original: state.pause.read_other_states(discovery, draft.observation, may_be_old=True)
+  mutated: state.pause.read_other_states(discovery, draft.observation, may_be_old=False)
+  reason: Timing only. The other states are read again instead of using a cache.
+- file: _reconcile/observe.py
+  function:
+    - _with_observation
+    - _could_forward_ports
+  reason: Wording only. They add advice to the remedy for an unreachable node.

@@ -34,10 +34,9 @@ class Table(ClusterKind):
         return self._state.table.has_pending_change
 
     async def end_earlier_step(self, job: Job, draft: Draft, has_ended_step: bool) -> bool:
-        if job.mode is not RunMode.INSPECT and not has_ended_step and await self._settle_pending_change(job, draft):
+        if not has_ended_step and await self._settle_pending_change(job, draft):
             return True
-        if job.mode is RunMode.APPLY:
-            self._state.table.clear_finished_change(self._driver.rules.request_check(draft.observation))
+        self._state.table.clear_finished_change(self._driver.rules.request_check(draft.observation))
         return False
 
     async def _settle_pending_change(self, job: Job, draft: Draft) -> bool:
@@ -80,9 +79,8 @@ class Table(ClusterKind):
             self._state.table.clear_pending_change()
 
     async def verify(self, job: Job, applied: Draft, outcomes: Outcomes, not_awaited: Set[str]) -> Draft:
-        store = self._state.store
-        if store.state.cluster and (removed := pruned_nodes(outcomes)):
-            store.replace_state(lambda state: without_members(state, removed))
+        if removed := pruned_nodes(outcomes):
+            self._state.store.replace_state(lambda state: without_members(state, removed))
         after = await settle(
             job, applied, lambda one: one.has_settled and all(step.node in not_awaited for step in one.plan.connects)
         )
