@@ -90,7 +90,7 @@ class ApiServer:
         try:
             return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, PortForwardError))
         except PortForwardError as error:
-            raise PortForwardError(f"cannot resolve the API server's address: {error}; check config.host") from None
+            raise PortForwardError(f"the API server is unreachable: {error.finding.cause}; check config.host") from None
 
     async def open_websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         """Open the WebSocket that forwards one port of a pod. Nothing is read from it yet.

@@ -387,9 +387,9 @@ def test_missing_custom_function_is_reported_with_name_and_arity() -> None:
     with beams(2) as nodes:
         result = heal(nodes, connect=["chat", "join", ["a"]])
         observers = "|".join(re.escape(node.name) for node in nodes)
-        expected = rf"({observers}) has no function chat:join/2 \(topology option `connect`\)"
+        expected = rf"({observers}) has no function chat:join/2 \(option `connect`\)"
         assert any(re.search(expected, warning) for warning in result["warnings"])
-        expected = f"{nodes[0].name} has no function chat:members/0 (topology option `list_nodes`)"
+        expected = f"{nodes[0].name} has no function chat:members/0 (option `list_nodes`)"
         with pytest.raises(RoundError, match=re.escape(expected)):
             heal(nodes, list_nodes=["chat", "members", []])
 

@@ -78,7 +78,7 @@ def test_first_deploy_waits_only_for_the_nodes_of_the_current_host(ansible: Ansi
             assert ["msg" in one for one in results] == [False, False, False, True], run.output
             assert sum(len(one["connected"]) for one in results) == 1
             assert f"not connected after 6 s (wait_timeout): {nodes[2].name} on web3: " in results[3]["msg"]
-            assert "Connection refused" in results[3]["msg"]
+            assert "connection refused" in results[3]["msg"]
             assert (results[3]["missing"], results[3]["extra"]) == ([nodes[2].name], [])
             assert f"waiting up to 6 s: {nodes[2].name} on web3" in run.stderr
             assert not any(key.startswith("_wait") for one in results for key in one)

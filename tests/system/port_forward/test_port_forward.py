@@ -260,7 +260,7 @@ def test_websocket_with_another_protocol_is_reported(api: KubeDouble, messages: 
 @pytest.mark.parametrize("message", ["text", b"", b"\x02more", b"\xff"])
 def test_invalid_port_forward_message_is_reported(api: KubeDouble, message: bytes | str) -> None:
     api.add_fault(websocket(b"\x00\x11\x11", b"\x01\x11\x11", message), {"on": "/portforward"})
-    assert unreachable_reason(api).endswith("4369 of pod 'prod/chat-0': the port-forward sent an invalid message")
+    assert failure(api).finding.facts["error"] == "the port-forward sent an invalid message"
 
 
 def test_kubelet_error_is_sanitized_and_shortened(api: KubeDouble) -> None:
@@ -295,4 +295,4 @@ def test_unresponsive_pod_port_times_out(api: KubeDouble) -> None:
     with near:
         reason = unreachable_reason(api, port=9100, timeout=5)
     assert mentions(reason, "sent no data", "the handshake")
-    assert reason.endswith("of pod 'prod/chat-0'")
+    assert "of pod 'prod/chat-0'" in reason

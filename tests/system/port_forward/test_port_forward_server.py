@@ -48,7 +48,7 @@ def test_unreachable_api_server_is_reported(api: KubeDouble) -> None:
 @pytest.mark.isolated
 def test_unresolvable_api_server_is_reported(api: KubeDouble) -> None:
     reason = unreachable_reason(api, host="https://nowhere.invalid")
-    assert "cannot resolve the API server's address: host 'nowhere.invalid'" in reason
+    assert "the API server is unreachable: the host name nowhere.invalid" in reason
 
 
 def test_wrong_ca_fails_before_any_request(api: KubeDouble, tmp_path: Path) -> None:
@@ -77,7 +77,7 @@ def test_invalid_ca_file_is_reported(api: KubeDouble, tmp_path: Path) -> None:
 def test_tls_is_verified_by_default(api: KubeDouble) -> None:
     auth = {"host": api.url, "api_key": api.token, "ca_cert": None}
     assert "CERTIFICATE_VERIFY_FAILED" in unreachable_reason(api, **auth)
-    assert "Connection refused" in unreachable_reason(api, **auth, validate_certs=False)
+    assert "connection refused" in unreachable_reason(api, **auth, validate_certs=False)
 
 
 @pytest.mark.parametrize("options", [{"host": "::1"}, {"tls": False}])
@@ -121,7 +121,7 @@ def test_port_forward_credentials_are_reloaded_when_the_cache_is_cleared(api: Ku
     first, second, third = asyncio.run(rounds())
     assert "401" in first
     assert "401" in second
-    assert "Connection refused" in third
+    assert "connection refused" in third
 
 
 def test_hanging_credential_plugin_times_out(api: KubeDouble, tmp_path: Path) -> None:

@@ -16,7 +16,7 @@ from tests.harness.messages import mentions
 
 def test_node_without_a_pod_name_is_unreachable_and_causes_no_api_request(api: KubeDouble) -> None:
     node = Node("chat@10.1.0.1", "10.1.0.1", attributes={"pod_name": None, "namespace": "prod"})
-    assert unreachable_reason(api, node).startswith("chat@10.1.0.1: discovery did not report the node's pod")
+    assert unreachable_reason(api, node).startswith("discovery did not report the node's pod")
     assert api.requests == []
 
 
@@ -66,7 +66,7 @@ def test_no_pod_is_looked_up_if_the_node_name_has_no_pod_address(api: KubeDouble
 def test_failed_pod_lookup_is_reported(api: KubeDouble) -> None:
     api.fail(500)
     reason = unreachable_reason(api, UNLISTED_NODE)
-    assert mentions(reason, "chat@10.1.0.1: ", "pod failed", "list pods")
+    assert mentions(reason, "pod failed", "list pods")
     api.heal()
     api.hang()
     with within(1, work=2):

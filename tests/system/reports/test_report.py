@@ -104,7 +104,7 @@ def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(
         assert shown.texts(f"{chat} svg.graph .label") == ["island 1", "island 2"]
         titles = shown.texts(f"{chat} svg.graph g > title")
         assert [title.split()[1] for title in titles] == [node.name for node in nodes]
-        assert "Connection refused" in " ".join(shown.texts("section:nth-of-type(1)"))
+        assert "connection refused" in " ".join(shown.texts("section:nth-of-type(1)")).lower()
         assert any(nodes[3].name in line for line in shown.texts(f"{chat} .entries li"))
         (command,) = shown.texts("code")
         assert command == f"ansible-playbook -i {inventory} --limit chat selfheal.cluster.converge"
