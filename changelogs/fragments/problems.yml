@@ -6,8 +6,6 @@ minor_changes:
   - >-
     The messages of refused and delayed removals are shorter, and end with the command that clears them. Under a working
     schedule, a delay names the time by which the node will be disconnected.
-  - >-
-    membership, membership_info - an entry of ``findings`` has the keys ``template``, ``facts`` and ``next_step``.
 bugfixes:
   - >-
     A printed command now keeps the run's Vault password option, and what selects its state and cluster, such as

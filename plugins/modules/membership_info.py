@@ -234,20 +234,6 @@ findings:
       description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
       type: bool
       sample: false
-    template:
-      description: The variant of the message, or empty. Variants and their facts may change in any release.
-      type: str
-      sample: planner.min_nodes
-    facts:
-      description: The values that the message shows.
-      type: dict
-      sample: {left: 1, min_nodes: 2}
-    next_step:
-      description:
-        - What clears the problem, or null if that is no command and no time.
-        - Its C(kind) is V(playbook) (with C(name) and C(variables)), V(shell) (with C(words)) or V(wait) (with
-          C(until)). C(text) is the sentence with the command.
-      type: dict
     message:
       description: The finding in one line, as in the module's warnings.
       type: str

@@ -12,7 +12,6 @@ from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code
 from ...module_utils._model.reasons import Reason
 from ...module_utils._results.findings import is_repeated_by_refusal, needs_subject
 from ...module_utils._results.operations import verb_for_action
-from .markup import format_time
 from .topology_result import ActionRow, TopologyResult
 from .words import describe_reason
 lazy from ...module_utils._planner.candidates import OVERRIDABLE_REFUSALS
@@ -95,10 +94,8 @@ def refusal_problems(result: TopologyResult) -> Iterator[Message]:
             yield describe(finding, result)
         else:
             why = _explain_refusal(row, finding, result)
-            since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
-            missing = f" (missing since {format_time(since)})" if since and row.action == "prune" else ""
             subject = _name_refusal(row, is_again, shown, result)
-            yield why._replace(text=f"{subject}{missing}: {why.text}", nodes=names)
+            yield why._replace(text=f"{subject}: {why.text}", nodes=names)
 
 
 def _name_refusal(row: ActionRow, is_again: bool, shown: str, result: TopologyResult) -> str:

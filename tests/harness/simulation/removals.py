@@ -301,7 +301,10 @@ class Scene:
 
 def _find_commands(result: TopologyResult) -> list[dict[str, Any]]:
     """Return the module options of each command that the report prints, in a refusal or below the table."""
-    lines = [*(one.text for one in refusal_problems(result)), *(one.text for one in removal_lines([result], {}))]
+    lines = [
+        *(line for one in refusal_problems(result) for line in one.further),
+        *(one.text for one in removal_lines([result], {})),
+    ]
     return [_parse_variables(shlex.split(found[1])[0]) for line in lines if (found := _COMMAND.search(line))]
 
 

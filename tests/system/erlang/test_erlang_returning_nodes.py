@@ -110,7 +110,7 @@ def test_node_is_removed_by_name_after_a_disconnect_function_without_effect(tmp_
     with beams(3) as nodes:
         join(nodes)
         result = run(nodes[:2], tmp_path, policy={"prune_live": True}, disconnect=["erlang", "is_atom", []])
-        assert "name the node in converge_remove" in result["refusal_causes"][0]["detail"]
+        assert "If your disconnect call had no effect" in result["refusal_causes"][0]["detail"]
         assert events(run(nodes[:2], tmp_path, remove=[nodes[2].name]), nodes[2]) == ["left"]
 
 

@@ -45,7 +45,5 @@ def test_command_in_a_modules_finding_removes_the_member(ansible):
             for one in ansible.module("selfheal.cluster.membership", "-i", str(file), topology="chat")["findings"]
             if one["code"] == "guests"
         )
-        assert finding["next_step"]["variables"] == {"converge_remove": nodes[2].name}
-        assert finding["message"].endswith(finding["next_step"]["text"])
         ansible.paste_line(finding["message"]).ok()
         assert is_whole(nodes[:2])

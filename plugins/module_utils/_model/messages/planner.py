@@ -11,7 +11,7 @@ from .template import Playbook, Template, Wait
 
 _about_step = partial(Template, needs_subject=True)
 
-REMOVE = Playbook("{is_stuck:!To remove {nodes} now}", "converge", {"converge_remove": "{keys}"})
+REMOVE: Playbook = Playbook("{is_stuck:!To remove {nodes} now}", "converge", {"converge_remove": "{keys}"})
 """``is_stuck``: a run that names the members would be refused for another reason."""
 _CLEAR_HOLDS = Playbook("{until:?To try sooner}{until:!To end the hold}", "converge", {"converge_clear_holds": True})
 

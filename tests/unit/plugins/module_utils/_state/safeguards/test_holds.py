@@ -54,7 +54,7 @@ def test_only_a_hold_for_lost_links_ends_by_itself(store, holds, harm, passed, i
     [
         (LOST_LINKS, 0, "2027-01-15T08:01:00Z", "until 2027-01-15 08:01 UTC"),
         (LOST_LINKS, 1, "2027-01-15T08:01:01Z", "until 2027-01-15 08:02 UTC"),
-        (LOST_DATA, 0, None, "until you fix the cause"),
+        (LOST_DATA, 0, None, "until you have fixed the cause"),
     ],
 )
 def test_message_rounds_the_end_of_a_hold_up_to_the_minute(store, holds, harm, second, until, promise):
