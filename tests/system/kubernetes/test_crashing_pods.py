@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Pods that crash, start or drain: real Erlang nodes, listed by an API server behind a Service or by a selector."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -54,8 +55,7 @@ def test_crashed_pods_are_not_whole_and_their_successors_get_time(
         def check(state: object) -> tuple[int, str]:
             file = write(tmp_path, {"chat": {**options, "memory": state}}, "chat.cluster.yml")
             run = ansible.playbook("selfheal.cluster.check", "-i", str(file))
-            print(run.output)
-            return run.code, next(word for word in ("not_whole", "changing", "whole") if f"chat: {word}" in run.text)
+            return run.code, "".join(re.findall(r"the verdict is (\w+)", run.text)[:1])
 
         unready = ("a", True), ("b", False), ("c", False)
         assert inspect(*unready) == ("whole", ["member"] * 3), "draining pods keep their links"

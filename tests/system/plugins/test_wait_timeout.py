@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs ``membership`` with ``wait_timeout`` in a user's play, on real Erlang nodes and etcd members."""
 
+import shlex
 import time
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -128,6 +129,16 @@ def test_only_a_wait_that_fails_stores_a_failure(ansible: Ansible) -> None:
         result = result_of(ansible.task(MEMBERSHIP, wait_timeout=2, **options))
         assert result["verdict"] == "no_node_answers"
         assert [one["event"] for one in result["events"]].count("run_failed") == 1
+
+
+def test_command_in_the_message_ends_the_pause(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(2) as nodes:
+        file = str(write(tmp_path, {"chat": static_mesh(nodes)}, "app.cluster.yml"))
+        ansible.playbook("selfheal.cluster.pause", "-i", file, "-e", "for=1h").ok()
+        message = result_of(ansible.task(MEMBERSHIP, "-i", file, topology="chat", wait_timeout=1))["msg"]
+        ansible.run(*shlex.split(message.rpartition("run: ")[2])).ok()
+        ansible.task(MEMBERSHIP, "-i", file, topology="chat", wait_timeout=10).ok()
+        assert is_whole(nodes)
 
 
 def test_discovered_hosts_wait_for_their_own_nodes(ansible: Ansible, tmp_path: Path) -> None:
