@@ -56,7 +56,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         values = time_alternately(
             {name: partial(commands.run, *way) for name, way in ways.items()}, 1 if quick else _PAIRS
         )
-        yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.4})
+        yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.2})
 
         ways = {"converge": command(10 * count, options={}), _TENTH: command(count, options={})}
         yield from _large_fleet(commands, 10 * count, ways, command(10 * count, debug))

@@ -23,8 +23,8 @@ _DEBUG, _AS_MANY = "debug", "as many debug tasks"
 _DEBUG_TASK: Mapping[str, Any] = {"ansible.builtin.debug": {}}
 _MODULE = {"selfheal.cluster.membership": {"topology": "chat"}}
 _ROLE = {"ansible.builtin.import_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology": "chat"}}
-_TASKS_OF_ROLE = 2
-"""Ansible also forks for the role's second task, which it skips on a healthy cluster."""
+_TASKS_OF_ROLE = 3
+"""Ansible's check of the role's arguments, the run, and a task for hooks, for which it forks although it skips it."""
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -42,7 +42,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         }
         file = commands.write("app.cluster.yml", {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": topology}})
         assert "whole" in commands.run("ansible-playbook", "-i", file, "selfheal.cluster.converge")
-        yield from _on_one_host(commands, file, len(nodes), 1 if quick else 11)
+        yield from _on_one_host(commands, file, len(nodes), 1 if quick else 9)
         yield from _on_many_hosts(commands, file, 3 if quick else 200, 1 if quick else 3)
 
 
