@@ -24,7 +24,6 @@ from ...module_utils._config.argument_spec import DEFAULT_DRIVER
 from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._io.run_context import read_run_context
-from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
 from ...module_utils._private_api import task_and_parents
 from ...module_utils._results.findings import warnings_beside_report
@@ -170,7 +169,7 @@ class ModuleAction(ActionBase):
         if "verdict" in result and (is_needed or _is_shown_or_tested(self._task)):
             add_hosts(job.caller, [(job.arguments, result)])
         if result.get("failed_on") and not job.caller.is_in_our_playbook:  # the playbooks' table has the findings
-            result["msg"] = ". ".join([result["msg"], *map(_describe_finding, result.get("findings", ())[:1])])
+            result["msg"] = ". ".join([result["msg"], *(one["message"] for one in result.get("findings", ())[:1])])
         if heals and result.get("changed") and job.topology and job.topology.host and self.kind is not Kind.ROLE:
             _warn_of_skipped_hooks(job.topology)
         if not self._task.no_log:
@@ -248,8 +247,3 @@ def _warn_of_skipped_hooks(topology: TopologyDefinition) -> None:
             f"topology {topology.name!r}: a module does not run {hooks}. To run hooks, use the role {ROLE} with "
             f"topology: {topology.name}"
         )
-
-
-def _describe_finding(finding: Mapping[str, Any]) -> str:
-    parts = (abbreviate_names(finding["nodes"]), finding["cause"], *finding["evidence"][:1], finding["remedy"])
-    return ": ".join(filter(None, parts))

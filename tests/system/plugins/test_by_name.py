@@ -199,7 +199,7 @@ def test_error_of_fail_on_has_the_cause(ansible: Ansible) -> None:
     with beams(2) as nodes:
         nodes[1].kill()
         run = play(ansible, {"chat": static_mesh(nodes)}, {MEMBERSHIP: {"topology": "chat", "fail_on": "not_whole"}})
-        assert mentions(results(run)[0]["msg"], "the verdict is ", nodes[1].name, "refused")
+        assert mentions(results(run)[0]["msg"], "the verdict is ", nodes[1].name, "port")
         assert run.code == 2
 
 

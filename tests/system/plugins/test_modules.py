@@ -62,7 +62,8 @@ def test_verdict_listed_in_fail_on_fails_the_task_but_still_returns_the_result(
         assert not nodes[0].peers(), "nothing is changed"
 
         info = task(INFO, nodes, "not_whole").of("localhost", INFO)
-        assert info["msg"] == "topology 'chat': fail_on: the verdict is split, and the verdict not_whole also applies"
+        lead = "topology 'chat': fail_on: the verdict is split, and the verdict not_whole also applies"
+        assert info["msg"] == f"{lead}. {info['findings'][0]['message']}"
         assert (info["failed_on"], len(info["islands"])) == (["not_whole"], 2)
 
         done = task(MEMBERSHIP, nodes, "split").of("localhost", MEMBERSHIP)
