@@ -224,7 +224,7 @@ def test_a_frozen_member_is_kept_as_long_as_discovery_lists_it() -> None:
         join(nodes)
         nodes[3].freeze()
         result = heal(nodes, driver_config={"timeout": 3})
-        assert (result["changed"], result["converged"]) == (False, True)
+        assert (result["changed"], result["converged"]) == (False, False)
         assert list(result["unreachable_nodes"]) == [nodes[3].name]
         with pytest.raises(RoundError, match="on_unreachable"):
             heal(nodes, driver_config={"timeout": 3}, policy={"on_unreachable": "fail"})

@@ -84,7 +84,8 @@ def test_former_members_are_not_linked_while_a_shared_state_is_unusable(tmp_path
 def test_join_postpones_the_search_only_if_another_round_follows(tmp_path, options, rounds):
     scene = deployed(tmp_path)
     result = scene.converge([*GREEN, X], changed=asyncio.Event(), **options)
-    assert (findings(result), scene.polls) == (["former_members"], [0] * rounds)
+    apart = ["apart"] if options.get("check") else []
+    assert (findings(result), scene.polls) == (["former_members", *apart], [0] * rounds)
 
 
 @pytest.mark.parametrize("listed", [GREEN, [*GREEN, X]])
