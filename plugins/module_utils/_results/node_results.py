@@ -37,6 +37,8 @@ def nodes_to_result(record: RunRecord, actions: Mapping[str, str]) -> list[NodeR
         is_refused = one.step is not None and one.step.kind == REFUSE
         has_failed_step = name in steps and one.state in _AWAIT_STEP and one.step and not is_refused
         problem = steps[name] if has_failed_step else one.problem
+        if problem and problem.template and one.state == NodeState.DOWN:
+            problem = problem.with_facts(is_down=True)
         results.append(
             {
                 "name": name,

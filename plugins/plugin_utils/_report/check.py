@@ -67,17 +67,21 @@ def omitted_from_check_line(result: TopologyResult) -> list[str]:
 def _fit(result: TopologyResult) -> tuple[str, list[Message]]:
     """Return the summary with as many problems as fit on one line, and the other problems."""
     summary, problems = summarize_cluster(result), list(problem_messages(result))
-    if problems and not summary:
-        summary = truncate(problems[0].text, _MAX_LINE_LENGTH)
-        problems = problems[summary == problems[0].text and not problems[0].further :]
-    text, omitted = truncate(summary, _MAX_LINE_LENGTH), []
+    shown: list[Message] = []
+    omitted, length = [], len(summary)
     for one in problems:
-        longer = f"{text.removesuffix('.')}. {one.text}"
-        if one.further or len(longer) > _MAX_LINE_LENGTH:
+        if one.further or length + len(f". {one.text}") > _MAX_LINE_LENGTH:
             omitted.append(one)
         else:
-            text = longer
-    return text, omitted
+            shown.append(one)
+            length += len(f". {one.text}")
+    # The message of a finding with a template begins with the nodes' state.
+    headed = {one.nodes for one in result.unreachable_findings if one.template}
+    summary = summarize_cluster(
+        result, omit={name for one in shown if tuple(one.nodes) in headed for name in one.nodes}
+    )
+    texts = [text.removesuffix(".") for text in (summary, *(one.text for one in shown)) if text]
+    return truncate(". ".join(texts or [one.text for one in omitted[:1]]), _MAX_LINE_LENGTH), omitted
 
 
 def format_check_lines(results: Sequence[TopologyResult], criteria: Criteria = _DEFAULTS) -> list[TableLine]:

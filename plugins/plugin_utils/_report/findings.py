@@ -9,14 +9,12 @@ from typing import NamedTuple
 
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code, Finding
-from ...module_utils._model.reasons import Reason
+from ...module_utils._model.reasons import NodeState, Reason
 from ...module_utils._results.findings import is_repeated_by_refusal, needs_subject
 from ...module_utils._results.operations import verb_for_action
 from .topology_result import ActionRow, TopologyResult
-from .words import describe_reason
 lazy from ...module_utils._planner.candidates import OVERRIDABLE_REFUSALS
 
-DELETE_IF_GONE = "If its host is gone, delete it from the source"
 _SILENT_HOST_CODES = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.NAME_NOT_RESOLVED)
 _NETWORK_CODES = (*_SILENT_HOST_CODES, Code.PORT_CLOSED)
 
@@ -49,10 +47,14 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
         if (with_fatal or not one.is_fatal) and not is_repeated_by_refusal(one, refused):
             # Only a fault of the network could be between the controller and the node alone.
             is_tried = one.code in _NETWORK_CODES and not failed.isdisjoint(one.nodes)
-            is_stale = not one.advice and all(may_be_stale(name, one, result) for name in one.nodes)
-            notes = [*["A member also failed to connect"] * is_tried, *[DELETE_IF_GONE] * is_stale]
+            is_down = all(name in result.nodes and result.nodes[name]["state"] == NodeState.DOWN for name in one.nodes)
+            notes = [
+                *["A member also failed to connect"] * is_tried,
+                *(_advise_on_down(one, result) if is_down else ()),
+            ]
             if one.template:
-                yield describe(replace(one, remedy=". ".join(filter(None, (one.remedy, *notes)))), result)
+                advised = replace(one, remedy=". ".join(filter(None, (one.remedy, *notes))))
+                yield describe(advised.with_facts(is_down=is_down), result)
                 continue
             subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
             subject = "cannot use" if one.code in OUTSIDE_CODES else subject
@@ -60,16 +62,16 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
             yield Message(". ".join((text, *notes)), one.nodes)
 
 
-def may_be_gone(finding: Finding, result: TopologyResult) -> bool:
-    """Return True if nothing came from a node's host, although other nodes of its mesh respond."""
-    is_silent = finding.code in _SILENT_HOST_CODES and not finding.facts.get("is_host_up")
-    return is_silent and bool(result.views) and not result.keeps_table
-
-
-def may_be_stale(name: str, finding: Finding, result: TopologyResult) -> bool:
-    """Return True if the source may list a host that no longer exists. Kubernetes drops such a pod by itself."""
-    is_outside = name in result.desired and name not in result.members
-    return is_outside and may_be_gone(finding, result) and name not in result.data["source"]["pods"]
+def _advise_on_down(finding: Finding, result: TopologyResult) -> Iterator[str]:
+    """Yield the next step for nodes of a mesh that are down. If no node responds, the options may be at fault."""
+    if finding.advice or result.keeps_table or not result.views:
+        return
+    if any(result.nodes[name]["pod"] for name in finding.nodes):  # Kubernetes drops a lost pod by itself
+        yield from ["Check the pod's log"] if finding.code == Code.PORT_CLOSED else ()
+    elif finding.code == Code.PORT_CLOSED:
+        yield "Start the node, or delete it from the source"
+    elif finding.code in _SILENT_HOST_CODES and not finding.facts.get("is_host_up"):
+        yield "If its host is gone, delete it from the source"
 
 
 def refusal_problems(result: TopologyResult) -> Iterator[Message]:
@@ -115,7 +117,7 @@ def _explain_refusal(row: ActionRow, finding: Finding | None, result: TopologyRe
         message = describe(finding, result)
         return message._replace(text=f"{row.reason}: {message.text}")
     if has_notice or not row.detail or row.detail in result.data["reasons"]:
-        return Message(describe_reason(row.reason))
+        return Message(row.reason)
     first, *further = row.detail.split("\n")
     return Message(f"{row.reason}: {first}", further=further)
 

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Summarises the records of a topology's nodes in one line, which every report shows."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from ...module_utils._io.text import make_printable
@@ -37,11 +37,11 @@ def format_headline(result: TopologyResult, would: bool = False) -> str:
     return make_printable(": ".join(filter(None, parts)))
 
 
-def summarize_cluster(result: TopologyResult, would: bool = False) -> str:
+def summarize_cluster(result: TopologyResult, would: bool = False, omit: Collection[str] = ()) -> str:
     """Return how many nodes are connected, which are not, and what the run changed. It is empty if nothing was read."""
     if not result.counts:
         return ""
-    (connected, expected), notes = result.counts, describe_nodes(result, would)
+    (connected, expected), notes = result.counts, describe_nodes(result, would, omit)
     if result.verdict != Verdict.DISCOVERY_FAILED:
         return "; ".join((f"{connected:,} of {expected:,} connected", *notes))
     kind = result.data["source"]["description"].split()
@@ -51,11 +51,15 @@ def summarize_cluster(result: TopologyResult, would: bool = False) -> str:
     return f"{source}. {'; '.join((known, *notes))}."
 
 
-def describe_nodes(result: TopologyResult, would: bool = False) -> list[str]:
-    """Return a clause for each state that needs attention, and for each kind of change that the run made."""
+def describe_nodes(result: TopologyResult, would: bool = False, omit: Collection[str] = ()) -> list[str]:
+    """Return a clause for each state that needs attention, and for each kind of change that the run made.
+
+    :param omit: the nodes whose states the caller reports itself.
+    """
     groups: dict[str, list[str]] = {}
     for name, node in result.nodes.items():
-        groups.setdefault(node["state"], []).append(name)
+        if name not in omit:
+            groups.setdefault(node["state"], []).append(name)
     causes = _find_causes(groups.get(NodeState.UNUSABLE, ()), result)
     explained = {name for one in causes for name in one.nodes}
     groups[NodeState.UNUSABLE] = [name for name in groups.get(NodeState.UNUSABLE, ()) if name not in explained]

@@ -135,8 +135,8 @@ def test_summary_table_names_changed_nodes_and_reports_a_failure_once(ansible: A
     assert run.code == 2
     shown = run.stdout.splitlines()
     assert read_report(run.stdout, "chat").note == f"app@127.0.0.99 is down; joined {first}; pruned {pruned}"
-    assert any(line.startswith("  chat: app@127.0.0.99 is unreachable: ") for line in shown)
-    assert run.output.count("is unreachable") == 1, run.output
+    assert any(line.startswith("  chat: app@127.0.0.99 is down: ") for line in shown)
+    assert run.output.count("onnection refused at 127.0.0.99") == 1, run.output
     assert "topology 'chat': app@127.0.0.99" not in run.text
     assert run.output.count("pay: discovery failed, so nothing was changed") == 1
     assert COOKIE not in run.output
@@ -157,7 +157,7 @@ def test_each_problem_is_printed_only_once(ansible: Ansible, tmp_path: Path, way
         topology = {**_topology(nodes[:2], "app@127.0.0.99"), "policy": NO_PRUNES}
         file = _inventory(tmp_path, {"chat": topology})
         run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
-    for fact in ("app@127.0.0.99 is unreachable: ", f"refused to prune {nodes[2].name}: prune_off: "):
+    for fact in ("app@127.0.0.99 is down: ", f"refused to prune {nodes[2].name}: prune_off: "):
         assert run.output.count(fact) == 1, run.output
     assert " ".join(run.output.split()).count("A member also failed to connect") == 1
     assert "[WARNING]" not in run.output
@@ -180,7 +180,8 @@ def test_check_shows_problem_nodes_and_refused_prunes_when_display_ok_hosts_is_o
         file = _inventory(tmp_path, {"chat": topology})
         run = ansible.playbook("selfheal.cluster.check", "-i", file, ANSIBLE_DISPLAY_OK_HOSTS="false")
     (line,) = (line for line in run.stdout.splitlines() if line.startswith("chat: "))
-    assert f"app@127.0.0.99 is down; {nodes[1].name} is leaving" in line
+    assert "app@127.0.0.99 is down: " in line
+    assert f"{nodes[1].name} is leaving" in line
     assert run.output.count("onnection refused") == 1
     assert "topology 'chat': app@127.0.0.99" not in run.text
     assert run.output.count("prun") >= 1

@@ -133,7 +133,7 @@ def test_runner_resolves_variables_as_an_ordinary_task_would(ansible: Ansible, t
     unreachable = dict.fromkeys(("dated", "grouped", "omitted", "undefined"), "no node answers")
     assert lines == {**unreachable, "elsewhere": "run failed", "without": "run failed"}, run.output
     assert "paused: no changes are made until 2099-12-24 18:00 UTC" in run.stdout
-    assert "app@127.0.0.9 is unreachable" in run.stdout
+    assert "app@127.0.0.9 is down" in run.stdout
     assert COOKIE not in run.output
 
 

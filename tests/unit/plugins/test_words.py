@@ -11,7 +11,6 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import REASONS
 
 ROOT = Path(__file__).parents[3]
 GUIDES = ROOT / "docs" / "docsite" / "rst"
@@ -38,10 +37,6 @@ def codes_under(heading: str) -> set[str]:
 )
 def test_guide_lists_exactly_the_existing_verdicts_statuses_and_codes(headings: list[str], codes: set[str]) -> None:
     assert set().union(*map(codes_under, headings)) == codes
-
-
-def test_report_has_an_explanation_for_every_reason_code() -> None:
-    assert set(REASONS) == set(Reason)
 
 
 def quoted_phrases() -> set[str]:

@@ -6,7 +6,9 @@
 import json
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Finding
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import GOOD_STATES, NodeState
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.findings import finding_to_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
     Criteria,
     format_check_json,
@@ -122,6 +124,26 @@ def test_every_report_has_the_same_summary_and_the_same_word_for_a_state(state):
     assert f"web4: {state}<" in page
     fleet = "\n".join(one.text for one in format_report_table([parsed, parse_result("pay", chat())]))
     assert read_report(fleet, "chat") == read_report(headline, "chat")
+
+
+@pytest.mark.parametrize(
+    ("template", "record", "more", "advice"),
+    [
+        ("port_closed", web(4, "down"), {}, "Start the node, or delete it from the source."),
+        ("port_closed", web(4, "down", pod="web4"), {}, "Check the pod's log."),
+        ("port_closed", web(4, "down"), {"views": {}, "members": []}, "10.0.0.4:9100."),
+        ("no_route", web(4, "down"), {}, "If its host is gone, delete it from the source."),
+        ("no_route", web(4, "down", pod="web4"), {}, "rejects the port."),
+        ("no_route", web(4, "unreachable"), {}, "rejects the port."),
+    ],
+)
+def test_message_on_a_silent_node_has_the_word_of_its_state_and_the_next_step(template, record, more, advice):
+    found = Finding.from_template(f"stages.{template}", nodes=(NAMES[3],), evidence=("10.0.0.4:9100",))
+    given = chat(record, unreachable={NAMES[3]: "no"}, findings=[finding_to_result(found)], **more)
+    message = lines(given)[-1]
+    assert format_check_line(parse_result("chat", given)).count("web4 is ") == 1
+    assert message.startswith(f"  web4 is {record['state']}: ")
+    assert message.endswith(advice)
 
 
 def test_member_that_lacks_links_is_explained():
