@@ -72,12 +72,13 @@ def refuse_until_due(
         return _refuse("planner.not_yet.lost", **refusal.facts) if entry and entry.lost else refusal
     if not absence.interval:
         return refusal
-    latest = polls * (gap + absence.interval + _RUN_TIME)
-    if needed:
-        # A run counts as a poll once the cache has expired, and a long gap between polls counts only in part.
-        step = (absence.cached_for // absence.interval + 1) * (absence.interval + _RUN_TIME)
-        stretch = max(1.0, step * MIN_INTERVALS / max(policy.absent_for_live, needed))
-        latest = min(latest, remaining * stretch + (1 + first) * step)
+    # A run counts as a poll once the cache has expired, and a long gap between polls counts only in part.
+    step = (absence.cached_for // absence.interval + 1) * (absence.interval + _RUN_TIME)
+    counted = max(policy.absent_for_live, needed) / MIN_INTERVALS
+    if not needed or absence.interval > max(counted, absence.cached_for):
+        latest = polls * step
+    else:
+        latest = remaining * max(1.0, step / counted) + (1 + first) * step
     return _refuse("planner.not_yet.scheduled", by=ceil(absence.clock(-latest)), **refusal.facts)
 
 

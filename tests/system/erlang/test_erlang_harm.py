@@ -206,7 +206,7 @@ def test_connect_that_costs_links_fails_the_run_and_is_held_until_it_is_cleared(
         "selfheal.cluster.status", *inventory, "-e", f"report_page={page} report_metrics={metrics}"
     )
     assert f"held: connect {new.name}: this step did harm" in status.ok().text
-    assert "Held steps" in page.read_text()
+    assert "held: connect" in page.read_text()
     assert 'selfheal_cluster_holds{topology="chat"} 1' in metrics.read_text()
 
     mesh[2].eval(f"erlang:set_cookie('{new.name}', erlang:get_cookie())")

@@ -81,6 +81,6 @@ def test_table_without_a_state_says_why(problem, cause):
     )
 
 
-@pytest.mark.parametrize(("interval", "by"), [(0, None), (60, 365), (3600, 11115)])
+@pytest.mark.parametrize(("interval", "by"), [(0, None), (60, 365), (3600, 10815)])
 def test_time_of_the_disconnect_is_promised_only_under_a_schedule(interval, by):
     assert decide(DELAY, interval=interval, missing={GONE: 0})[1].facts.get("by") == by
