@@ -59,7 +59,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.2})
 
         ways = {"converge": command(10 * count, options={}), _TENTH: command(count, options={})}
-        yield from _large_fleet(commands, 10 * count, ways, command(10 * count, debug))
+        yield from _large_fleet(commands, 10 * count, ways, command(10 * count, debug, {"topology_hosts": True}))
 
 
 def _large_fleet(commands: Commands, size: int, ways: dict[str, Command], debug: Command) -> Iterator[Finding]:
