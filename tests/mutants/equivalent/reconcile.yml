@@ -269,3 +269,28 @@
     - _with_observation
     - _could_forward_ports
   reason: Wording only. They add advice to the remedy for an unreachable node.
+- file: _reconcile/observe.py
+  function: observe
+  original: 'if reads_pauses:'
+  mutated: 'if True:'
+  reason: Timing only. The other states are searched for a pause once more.
+- file: _reconcile/apply/locking.py
+  function: _wait_for_lock
+  original: 'while is_loop and holder and now() < end and not (may_bypass and lock.has_stalled_holder):'
+  mutated: 'while True and holder and now() < end and not (may_bypass and lock.has_stalled_holder):'
+  reason: A single run has already waited until the end.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.verify.is_over
+  original: return draft.has_settled and not missing
+  mutated: return True and not missing
+  reason: Timing only. The round stops waiting earlier, and a later round waits for the members before any step.
+- file: _reconcile/kinds/mesh.py
+  function: Mesh.verify.is_over
+  original: return draft.has_settled and (has_lost_node or not missing)
+  mutated: return True and (has_lost_node or not missing)
+  reason: Timing only. The round stops waiting earlier, and a later round waits for the members before any step.
+- file: _reconcile/facts.py
+  function: read_gates
+  original: 'elif withheld: # a node that is back must not stay with only some of its links'
+  mutated: 'elif True: # a node that is back must not stay with only some of its links'
+  reason: Without withheld nodes, the result is empty anyway.

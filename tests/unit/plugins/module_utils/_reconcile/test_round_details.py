@@ -24,7 +24,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job im
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.kinds import mesh
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.files import StateFiles
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord, Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import (
+    MaintenanceRecord,
+    Pause,
+    Replica,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards.claims import OtherTopologyNodeFinder
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import (
     ForeignStateError,
@@ -145,7 +149,7 @@ def test_run_that_needs_a_lasting_state_does_not_fail_for_a_step_that_it_refuses
 def test_inspection_predicts_no_change(tmp_path):
     scene = Scene(tmp_path, Mesh(THREE, [X]))
     scene.inspect([*THREE, X])
-    assert not scene.record.changed
+    assert not scene.record.predicted
 
 
 def test_inspection_ends_no_maintenance(tmp_path):
@@ -221,3 +225,40 @@ def test_run_waits_until_a_new_node_has_all_its_links(tmp_path, make_driver, fir
     scene.cluster.connect = lambda *_pair: scene.cluster.complete(first_links) or True
     scene.after(0.5, scene.cluster.complete, [*THREE, X])
     assert (scene.converge([*THREE, X], max_rounds=1)["verdict"], scene.seconds) == ("whole", 1)
+
+
+def test_handover_is_not_stored_as_an_eviction(tmp_path):
+    scene = Scene(tmp_path, Mesh([A, B], [C, D]), handover_for=60)
+    scene.converge([A, B])
+    scene.converge([C, D])
+    assert (scene.cluster.island(A), scene.open_state().store.state.known_nodes.evictions) == ({*FOUR}, {})
+
+
+def test_run_returns_the_ttl_of_its_source(tmp_path):
+    scene = Scene(tmp_path, Mesh(THREE))
+    scene.converge(listing(THREE, ttl=40))
+    assert scene.left.ttl == 40
+
+
+@pytest.mark.parametrize(
+    ("action", "has_work"),
+    [
+        (Action(CONNECT, X, Reason.MISSING), True),
+        (Action(PRUNE, D, Reason.NOT_DESIRED), True),
+        (Action(REFUSE, D, Reason.UNCONFIRMED, refused=PRUNE), True),
+        (Action(REFUSE, D, Reason.NOT_YET, refused=PRUNE), False),
+    ],
+)
+def test_draft_has_work_if_a_step_needs_at_most_a_confirmation(action, has_work):
+    assert Draft(listing(THREE), Mock(), False, (), plan=Plan((action,))).has_work == has_work
+
+
+@pytest.mark.parametrize(
+    ("make_driver", "steps"), [(lambda: Table(THREE), []), (lambda: Mesh(THREE, [D]), [(CONNECT, D)])]
+)
+def test_node_that_another_pod_does_not_list_is_added_only_to_a_mesh(tmp_path, make_driver, steps):
+    scene = Scene(tmp_path, make_driver())
+    pods = {pod: Replica("schedule", pod, frozenset(listed), 1e10) for pod, listed in (("1", THREE), ("2", FOUR))}
+    scene.open_state().store.update(lambda state: state.replicas.update(pods))
+    scene.converge(FOUR, max_rounds=1)
+    assert scene.steps == steps
