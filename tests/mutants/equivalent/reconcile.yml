@@ -291,6 +291,6 @@
   reason: Timing only. The round stops waiting earlier, and a later round waits for the members before any step.
 - file: _reconcile/facts.py
   function: read_gates
-  original: 'elif withheld: # a node that is back must not stay with only some of its links'
-  mutated: 'elif True: # a node that is back must not stay with only some of its links'
+  original: 'elif withheld:'
+  mutated: 'elif True:'
   reason: Without withheld nodes, the result is empty anyway.

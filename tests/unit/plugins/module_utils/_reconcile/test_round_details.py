@@ -20,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.facts import read_gates
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.job import Draft
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.kinds import mesh
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
@@ -33,6 +34,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import (
     ForeignStateError,
     LostStateError,
+    StateError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState, open_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.transitions.readings import ProjectCopy
@@ -227,11 +229,10 @@ def test_run_waits_until_a_new_node_has_all_its_links(tmp_path, make_driver, fir
     assert (scene.converge([*THREE, X], max_rounds=1)["verdict"], scene.seconds) == ("whole", 1)
 
 
-def test_handover_is_not_stored_as_an_eviction(tmp_path):
-    scene = Scene(tmp_path, Mesh([A, B], [C, D]), handover_for=60)
-    scene.converge([A, B])
-    scene.converge([C, D])
-    assert (scene.cluster.island(A), scene.open_state().store.state.known_nodes.evictions) == ({*FOUR}, {})
+def test_only_a_prune_is_an_eviction():
+    state, steps = Mock(), (Action(CONNECT, X, Reason.MISSING), Action(PRUNE, D, Reason.NOT_DESIRED))
+    mesh.Mesh(Mesh(), state).end_stage(dict.fromkeys(steps, Done()), Observation({}))
+    state.evictions.record.assert_called_once_with({D}, Observation({}))
 
 
 def test_run_returns_the_ttl_of_its_source(tmp_path):
@@ -262,3 +263,28 @@ def test_node_that_another_pod_does_not_list_is_added_only_to_a_mesh(tmp_path, m
     scene.open_state().store.update(lambda state: state.replicas.update(pods))
     scene.converge(FOUR, max_rounds=1)
     assert scene.steps == steps
+
+
+def test_rejoin_does_not_count_as_a_join():
+    seen, plan = Observation({X: View(X, frozenset())}), Plan((Action(CONNECT, X, Reason.REJOIN, rejoin=True),))
+    assert not Draft(listing([X]), Mock(), False, (), seen, plan).joins_responding_node
+
+
+def test_removed_node_is_withheld_unless_a_member_is_already_linked_to_it(tmp_path):
+    scene = Scene(tmp_path, Mesh())
+    state, links = scene.open_state(), {A: {B}, B: {A}, C: {D}, D: {C}}
+    state.copies.find_removed = lambda _discovery: dict.fromkeys((B, C, D), "a run has removed it")
+    seen = Observation({name: View(name, frozenset(peers)) for name, peers in links.items()})
+    assert read_gates(state, scene.driver.rules, listing(FOUR), seen, {}, ()).withheld.keys() == {C, D}
+
+
+@pytest.mark.parametrize("make_driver", [Mesh, lambda: Table(THREE)], ids=["mesh", "table"])
+@pytest.mark.parametrize("is_remote", [False, True])
+def test_maintenance_blocks_a_whole_table_and_a_failed_state_blocks_only_if_remote(tmp_path, make_driver, is_remote):
+    scene = Scene(tmp_path, make_driver())
+    scene.is_remote, rules = is_remote, scene.driver.rules
+    state = scene.open_state()
+    state.maintenance.replace_records((), [MaintenanceRecord(1e12, name=A)])
+    state.store.stop_using_backend(StateError("it cannot be written"))
+    gates = read_gates(state, rules, listing(THREE), Observation({}), {}, ())
+    assert (bool(gates.table_maintenance), bool(gates.out_of_reach)) == (rules.keeps_table, is_remote)
