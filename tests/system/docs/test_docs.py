@@ -196,7 +196,7 @@ def _mesh_nodes(block: Block, ansible: Ansible) -> None:
 
 
 def _headlines(block: Block, ansible: Ansible) -> None:
-    headlines = [line for line in block.text.splitlines() if not line.startswith(" ")]
+    headlines = [line for line in block.text.splitlines() if not line.startswith((" ", "To "))]
     assert all(report.nodes for report in read_reports(block.text))
     assert len(read_reports(block.text)) == len(headlines)
 
@@ -292,7 +292,7 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "a node explanation": (lambda block: "\n  discovery  " in block.text, _node_explanation),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _inventory_error),
     "broken paths": (lambda block: block.text.startswith("chat: ") and " cannot reach " in block.text, _paths),
-    "a message": (lambda block: block.text.startswith(("chat: refused to ", "chat: the step to ")), _message),
+    "a message": (lambda block: block.text.startswith(("refused to ", "the step to ")), _message),
     "a soak replay": (lambda block: block.text.startswith("scripts/soak "), _soak_replay),
     "hosts of Erlang": (lambda block: block.file == ".hosts.erlang", _hosts),
     "alerts of AWX": (lambda block: block.text.startswith("Schedule '"), _awx_alerts),

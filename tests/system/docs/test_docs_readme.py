@@ -50,7 +50,7 @@ def _project(home: Path, nodes: Sequence[Beam], strategy: str) -> Generator[Ansi
 
 
 @pytest.mark.parametrize("strategy", ["kubernetes", "dns"])
-@pytest.mark.runs("README.md", "app.cluster.yml", "selfheal.cluster.status", "cookie rejected")
+@pytest.mark.runs("README.md", "app.cluster.yml", "selfheal.cluster.status", "wrong cookie")
 def test_commands_list_and_heal_the_nodes_and_name_the_cause(tmp_path: Path, strategy: str) -> None:
     _export, listing, status, converge = (
         shlex.split(line, comments=True) for line in _block("selfheal.cluster.status").splitlines()
@@ -65,9 +65,9 @@ def test_commands_list_and_heal_the_nodes_and_name_the_cause(tmp_path: Path, str
         printed = ansible.run(*status).ok().text.replace(f":{nodes[0].port}", ":9100")
         for number, node in enumerate(nodes, 1):
             printed = re.sub(rf"{re.escape(node.address)}\b", f"10.0.0.{number}", printed)
-        shown = _block("cookie rejected")
+        shown, printed = _block("wrong cookie"), re.sub(r"since [\d :-]+ UTC", "since 05:12 UTC", printed)
         assert re.search(r"chat: not whole: 2 of 3 connected; \S+ has the wrong cookie", printed), printed
-        assert strategy != "dns" or " ".join(shown.split()) in printed
+        assert strategy != "dns" or " ".join(shown.split()) in printed, printed
         assert is_whole(nodes[:2])
 
 

@@ -47,7 +47,7 @@ def test_role_converges_a_topology_defined_by_variables(ansible: Ansible) -> Non
         assert _line(_apply(ansible, _variables(nodes), "--check")).startswith("chat: split: 1 of 3 connected; ")
         run = _apply(ansible, _variables(nodes), "--diff")
         assert _line(run) == f"chat: whole: 3 of 3 connected; joined {nodes[1].name}, {nodes[2].name}"
-        assert "+chat: 3 desired, 3 members, 1 island" in run.stdout
+        assert f"+{nodes[1].name}: member" in run.stdout
         assert is_whole(nodes)
         again = _line(_apply(ansible, _variables(nodes)))
         assert again == "chat: whole: 3 of 3 connected"

@@ -71,9 +71,9 @@ def test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing
             "",
             "  web1    · ·",
             "",
-            "  web2  ·   ·",
+            "  web2  ·   ·  apart",
             "",
-            "  web3  · ·",
+            "  web3  · ·    apart",
             "",
             "connect web2 from web1 (island)",
             "connect web3 from web1 (island)",
@@ -84,7 +84,7 @@ def test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing
         assert (predicted["changed"], predicted["events"], predicted["rounds"]) == (True, [], 1)
         assert "changed=1" in checked.stdout
         assert "would join web2, web3" in checked.text
-        assert "+pool: 3 desired, 3 members, 1 island" in checked.stdout
+        assert "+web2: member" in checked.stdout
         assert set(nodes[0].members()) == {"web1"}
 
         run = ansible.playbook(CONVERGE, "-i", str(file)).ok()
