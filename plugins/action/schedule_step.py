@@ -16,7 +16,7 @@ from ansible.utils.display import Display
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._state.identity.schedules import ScheduleRecord, public_record_path
 from ..plugin_utils._inventory.cluster_file import describe_late_hooks
-from ..plugin_utils._inventory.extra_vars import describe_dropped_words
+from ..plugin_utils._inventory.extra_vars import describe_faulty_extra_vars
 from ..plugin_utils._inventory.source_options import PluginError
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_ignored
 from ..plugin_utils._report.trial import TrialOutcome, is_ssh_failure, parse_trial_output
@@ -110,7 +110,7 @@ class ActionModule(ActionBase):
                 raise PluginError(self._templar.template(check["then"]))
 
     def _prepare(self) -> dict[str, Any]:
-        if problem := describe_dropped_words(self._variables):
+        if problem := describe_faulty_extra_vars(self._variables):
             raise PluginError(problem)
         self._check_ignored_settings()
         self._check()

@@ -15,7 +15,7 @@ from jinja2 import pass_context
 from ..module_utils._io.run_context import read_run_context
 from ..module_utils._model.names import abbreviate_names
 from ..plugin_utils._inventory.cluster_file import ADD_HOST, DEFINITION_GROUP_PREFIX
-from ..plugin_utils._inventory.extra_vars import describe_dropped_words
+from ..plugin_utils._inventory.extra_vars import describe_faulty_extra_vars
 from ..plugin_utils._inventory.playbooks import is_own_playbook
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import failed_task_result, host_results
@@ -38,7 +38,7 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None, needs_
     if play == "run":
         sources, limit = variables.get("ansible_inventory_sources", ()), variables.get("ansible_limit")
         is_data = not topologies and any(one.startswith(DEFINITION_GROUP_PREFIX) for one in variables.get("groups", ()))
-        problem = describe_dropped_words(variables)
+        problem = describe_faulty_extra_vars(variables)
         if is_data and is_own_playbook() and not (read_run_context().awx or context.CLIARGS.get("syntax")):
             problem = f"The inventory has its topologies only as data. {ADD_HOST}."
         if problem := problem or why_play_has_no_topologies(topologies, sources, limit, within_limit):

@@ -15,7 +15,7 @@ from ansible.utils.vars import combine_vars
 
 from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.cluster_file import MERGED_VARIABLES
-from .._inventory.extra_vars import describe_dropped_words
+from .._inventory.extra_vars import describe_faulty_extra_vars
 from .._inventory.hidden_secrets import with_secrets_read
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables, exclude_user_variables
 from .caller import Caller
@@ -89,7 +89,7 @@ class TopologyDefinition:
         variables = self.variables
         return (
             variables.get("topology_problem")
-            or describe_dropped_words(variables)
+            or describe_faulty_extra_vars(variables)
             or check_variables(f"topology {self.name!r}", variables, self.list_own_variables)
             or self._describe_misplaced()
         )

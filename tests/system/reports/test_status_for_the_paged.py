@@ -33,7 +33,7 @@ def test_headline_names_the_hosts_in_a_split_with_a_wrong_cookie_and_while_dns_i
         assert report(CONVERGE) == ["chat: whole: 4 of 4 connected; joined web3, web4"]
 
         dns.stop()
-        assert report(STATUS)[0] == "chat: discovery failed: DNS is down. The 4 last known members are connected."
+        assert report(STATUS)[0].endswith("failed: The DNS lookup failed. The 4 last known members are connected.")
 
         dns.start()
         dns.set_addresses("chat.test", [node.address for node in nodes])
@@ -109,8 +109,15 @@ def test_printed_command_keeps_the_variables_that_may_select_the_cluster(ansible
         inventory = ("-i", str(write(ansible.home, {"chat": static_mesh(nodes)}, discover=False)))
         ansible.playbook("selfheal.cluster.pause", *inventory, "-e", "for=1h").ok()
         options = ("-e", "stage=hush1", "-e", "@site.yml", "-e", '{"token": "hush2", "topology_max_rounds": 3}')
-        shown = ansible.playbook(STATUS, *inventory, *options).ok().stdout
-    assert f"-e stage=SAME_VALUE -e @{ansible.home}/site.yml -e token=SAME_VALUE" in shown, shown
+        shown = ansible.playbook(STATUS, *inventory, *options, "-e", "ansible_connection=local").ok().stdout
+        (line,) = re.findall("^To resume .*", shown, re.MULTILINE)
+        pasted = ansible.paste_line(line)
+        assert pasted.code and "In -e stage=, replace PUT_YOUR_VALUE_HERE" in " ".join(pasted.text.split())
+        assert "To resume" in ansible.playbook(STATUS, *inventory).ok().stdout
+        ansible.paste_line(line.replace("PUT_YOUR_VALUE_HERE", "mine")).ok()
+        assert "To resume" not in ansible.playbook(STATUS, *inventory).ok().stdout
+    assert f"-e stage=PUT_YOUR_VALUE_HERE -e @{ansible.home}/site.yml -e token=PUT_YOUR_VALUE_HERE" in line
+    assert "-e ansible_connection=local" in line
     assert "hush" not in shown
 
 

@@ -7,7 +7,7 @@ import pytest
 from ansible import context
 from ansible.parsing.splitter import parse_kv
 from ansible.utils.context_objects import CLIArgs
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.extra_vars import describe_dropped_words
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.extra_vars import describe_faulty_extra_vars
 
 SHIPPED, OWN = "selfheal.cluster.pause", "site.yml"
 
@@ -28,6 +28,6 @@ SHIPPED, OWN = "selfheal.cluster.pause", "site.yml"
 )
 def test_dropped_words_are_refused_only_where_they_matter(monkeypatch, playbook, texts, advice):
     monkeypatch.setattr(context, "CLIARGS", CLIArgs({"args": [playbook], "extra_vars": texts}))
-    problem = describe_dropped_words([name for text in texts for name in parse_kv(text)])
+    problem = describe_faulty_extra_vars([name for text in texts for name in parse_kv(text)])
     assert advice in problem if advice else problem is None
     assert "s3cret" not in str(problem)
