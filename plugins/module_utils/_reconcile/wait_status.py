@@ -68,12 +68,12 @@ class WaitReporter:
             if name not in discovery.names:
                 identities.update(identify_members([name], (), before))
         listed = {node.name for node in discovery.nodes if node.state != TERMINATING}
-        causes, named = _explain_unconnected(record, names), self._find_named(record)
+        held, (pause, seconds) = _find_held_by_pause(record), self._describe_pause()
+        causes, named = _explain_unconnected(record, names, bool(pause)), self._find_named(record)
         for name in causes.keys() - discovery.names:
             causes[name] = f"the source does not list it, and {causes[name]}"
         if discovery.status == FAILED:
             causes = dict.fromkeys(names, "the source could not be read")
-        held, (pause, seconds) = _find_held_by_pause(record), self._describe_pause()
         is_final_list = discovery.status == COMPLETE and not may_lag
         nodes: dict[str, AwaitedNode] = {
             name: {
@@ -101,10 +101,9 @@ class WaitReporter:
             return "", 0.0
         is_configured = pause.until == self._topology.paused_until
         template = "members.wait_during_paused_until" if is_configured else "members.wait_during_pause"
-        renderer = renderer_for(self._state.context, self._topology.name)
-        return renderer.message(
-            Finding.from_template(template, until=pause.until)
-        ), pause.until - self._state.store.clock().wall
+        found = Finding.from_template(template, until=pause.until, note=", ".join(filter(None, (pause.why, pause.by))))
+        message = renderer_for(self._state.context, self._topology.name).message(found)
+        return message, pause.until - self._state.store.clock().wall
 
     def _find_named(self, record: RunRecord) -> set[str]:
         """Return each name that the nodes in the option ``remove`` have had."""
@@ -126,10 +125,12 @@ def _find_held_by_pause(record: RunRecord) -> set[str]:
     return responding if refused and not record.has_member_table else refused
 
 
-def _explain_unconnected(record: RunRecord, names: Iterable[str]) -> dict[str, str]:
+def _explain_unconnected(record: RunRecord, names: Iterable[str], has_pause: bool) -> dict[str, str]:
     """Return the cause for each of these nodes that is not a connected member.
 
     A member of a mesh also waits for its links to the nodes that are apart, because its island may be the wrong one.
+
+    :param has_pause: whether the status has a message about a pause, which the causes then do not repeat.
     """
     nodes, observation = record.nodes, record.observation
     views = {} if observation.member_table or observation.is_full_mesh else observation.views
@@ -142,7 +143,8 @@ def _explain_unconnected(record: RunRecord, names: Iterable[str]) -> dict[str, s
         elif one.failure:
             causes[name] = one.failure.reason
         elif one.defect:
-            causes[name] = (one.problem if one.problem and one.state == NodeState.JOINING else one.defect).reason
+            why = one.problem if one.problem and one.state == NodeState.JOINING else one.defect
+            causes[name] = "it is not connected" if has_pause and why.code == Reason.PAUSED else why.reason
         elif lacking := describe_missing_links(name, peers, views):
             causes[name] = lacking
     return causes

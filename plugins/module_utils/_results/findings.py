@@ -20,7 +20,6 @@ from .operations import verb_for_action
 lazy from .._io.commands import renderer_for
 lazy from .._model.messages.catalogue import find_template
 lazy from .._model.messages.renderer import PLAIN, Renderer
-lazy from .._model.observation import Observation  # a discovery needs neither of these
 lazy from .._planner.candidates import OVERRIDABLE_REFUSALS
 lazy from .._planner.obstacles import Override
 
@@ -53,9 +52,8 @@ def discovery_findings(discovery: Discovery) -> Iterator[Finding]:
     yield from (Finding(note, Code.DISCOVERY_LIMITED) for note in sorted(discovery.notes))
 
 
-def unreachable_findings(observation: Observation) -> list[Finding]:
+def unreachable_findings(why: Mapping[str, Finding]) -> list[Finding]:
     """Return one finding for each cause for which nodes could not be queried."""
-    why = observation.unreachable
     return group_findings(Finding.from_finding(why[name], nodes=(name,)) for name in natural_sorted(why))
 
 

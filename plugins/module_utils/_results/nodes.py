@@ -91,6 +91,8 @@ def build_records(
         member = name in cluster.members if observation.peer_lists else None
         problem, defect = (one and replace(one, nodes=(name,)) for one in (problem, as_wanted[1]))
         step, failure = cluster.steps.get(name), observation.unreachable.get(name)
+        if state == NodeState.DOWN and failure and failure.template:
+            failure = failure.with_facts(is_down=True)
         details = source, step, failure, cluster.islands.get(name), defect, outsiders.get(name)
         records[name] = NodeRecord(name, state, listed, member, problem, *details)
     return records

@@ -16,7 +16,7 @@ from .._model.findings import Code, Finding, findings_with_code
 from .._model.harm import Hold
 from .._model.names import abbreviate_names
 from .._model.nodes import FAILED, Discovery
-from .._model.observation import Observation, without_other_applications
+from .._model.observation import Observation, Unreachable, without_other_applications
 from .._model.outcomes import Done, Failed, Outcome, Pending, was_performed
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Operation, Reason, Verdict
@@ -187,6 +187,11 @@ class RunRecord:
             away = self.find_in_maintenance(self.discovery, self.observation)
             self._nodes = readings, build_records(self.discovery, self.observation, self.plan, self.outsiders, away)
         return self._nodes[1]
+
+    @property
+    def failures(self) -> Mapping[str, Unreachable]:
+        """Why each node could not be queried, with the word for the node's state."""
+        return {**self.observation.unreachable, **{one.name: one.failure for one in self.nodes.values() if one.failure}}
 
     def attribute_actions(self, steps: Plan | None = None) -> dict[str, str]:
         """Return ``connect`` or ``prune`` for each node that the steps change. The default is the run's own steps."""
@@ -366,7 +371,7 @@ class RunRecord:
     def abort_for_unreachable_nodes(self, summary: str) -> NoReturn:
         """End the run with an error that says why each node could not be queried."""
         self._is_unreachable_node_fatal = True
-        found = unreachable_findings(self.observation)
+        found = unreachable_findings(self.failures)
         causes = (one.reason if one.template else f"{abbreviate_names(one.nodes)}: {one.reason}" for one in found)
         raise RoundAborted(f"{summary}: {'; '.join(causes)}")
 
@@ -389,7 +394,7 @@ class RunRecord:
         is_observed = self.observation.peer_lists or not self.observation.unreachable
         keys, problems = self.removable_keys, (one.problem for one in self.nodes.values())
         refusals = refusal_findings(plan, keys) if is_observed else []
-        unreachable = unreachable_findings(self.observation)
+        unreachable = unreachable_findings(self.failures)
         return [
             *group_findings(found),
             *(replace(one, is_fatal=not self.refused_by_name.isdisjoint(one.nodes)) for one in refusals),

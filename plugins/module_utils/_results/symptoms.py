@@ -97,13 +97,14 @@ class Examination:
 
     def _examine_nodes(self) -> Iterator[tuple[str, Symptom]]:
         """Yield the symptoms of the nodes. A later symptom of the same node is closer to the cause."""
-        table, unreachable = self._observation.member_table, self._observation.unreachable
+        table, unreachable = self._observation.member_table, self._record.failures
         # A table changes one member at a time, so its other steps have to wait.
         step_limit = CHANGE_LIMIT if table and self._is_changing else USUAL_LIMIT
         for entry in table.voters if table else ():
             if entry.state != RUNS:
                 limit = CHANGE_LIMIT if entry.name in self._terminating else USUAL_LIMIT
-                yield entry.name, Symptom(f"the voting member {entry.name} is down. {_SEE_STATUS}", limit, "voter")
+                word = "down" if self._record.nodes[entry.name].state == NodeState.DOWN else "not working"
+                yield entry.name, Symptom(f"the voting member {entry.name} is {word}. {_SEE_STATUS}", limit, "voter")
         members = frozenset(table.by_name if table else next(iter(self._record.islands), ()))
         for step in self._plan.actions_of_kind(KEEP):
             if step.reason == Reason.NOT_READY and (step.node not in members or step.node in self._outsiders):

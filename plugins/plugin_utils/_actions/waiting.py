@@ -98,9 +98,11 @@ class _Wait:
                 abbreviate_names(outstanding.unknown_hosts) if status["may_lag"] or not outstanding.has_nodes else ""
             )
             may_be_new = unknown and status["may_lag"] and self._elapsed < _NEW_NODE_GRACE
-            if problem and status["pause_seconds"] > max(0.0, self._timeout - self._elapsed):
-                problem = f"{problem.rstrip('.')}. Also, {status['pause']}"
-                if self._is_held_too_long(outstanding):
+            outlasts = status["pause_seconds"] > max(0.0, self._timeout - self._elapsed)
+            is_held = any(self._nodes[name]["is_held_by_pause"] for name in outstanding.nodes)
+            if problem and status["pause"] and (outlasts or is_held):
+                problem = f"{problem.rstrip('.')}. {status['pause'][0].upper()}{status['pause'][1:]}"
+                if outlasts and self._is_held_too_long(outstanding):
                     return self._fail(total, f"not connected {_GRACE_DURING_PAUSE:g} s after it responded: {problem}")
             needs_last_run = is_aborted and self._timeout and arguments["wait_timeout"] != _LAST
             is_over = self._elapsed >= self._timeout and not needs_last_run

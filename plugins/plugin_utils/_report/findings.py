@@ -54,7 +54,7 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
             ]
             if one.template:
                 advised = replace(one, remedy=". ".join(filter(None, (one.remedy, *notes))))
-                yield describe(advised.with_facts(is_down=is_down), result)
+                yield describe(advised, result)
                 continue
             subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
             subject = "cannot use" if one.code in OUTSIDE_CODES else subject

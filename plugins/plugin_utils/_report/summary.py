@@ -45,7 +45,7 @@ def summarize_cluster(result: TopologyResult, would: bool = False, omit: Collect
     if result.verdict != Verdict.DISCOVERY_FAILED:
         return "; ".join((f"{connected:,} of {expected:,} connected", *notes))
     kind = result.data["source"]["description"].split()
-    source = "DNS is down" if kind[:1] == ["DNS"] and "+" not in kind else "The source cannot be read"
+    source = "The DNS lookup failed" if kind[:1] == ["DNS"] and "+" not in kind else "The source cannot be read"
     share = "The" if connected == expected else f"{connected:,} of the"
     known = f"{share} {format_count(expected, 'last known member')} {'is' if connected == 1 else 'are'} connected"
     return f"{source}. {'; '.join((known, *notes))}."

@@ -104,7 +104,7 @@ def test_no_node_is_added_while_a_listed_voter_is_dead() -> None:
         newcomer = members.newcomer()
         result = heal([*members, newcomer])
         assert (result["changed"], refusals(result)) == (False, {newcomer.name: "changing"})
-        assert f"voting member {members[2].name} is unreachable" in warnings(result)
+        assert f"voting member {members[2].name} does not respond" in warnings(result)
 
 
 @pytest.mark.long

@@ -134,7 +134,7 @@ def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: in
             advice = "" if describe_missing_quorum(entries, layout) else advise_promotion(layout, [name], "FORCE")
             yield f"{fact}. If no automatic failover happens, act by hand. {advice}" if advice else fact
         elif entry.state != RUNS and name not in layout.desired:
-            yield f"member {name} is unreachable"
+            yield f"member {name} does not respond"
         elif entry.state != RUNS and name in layout.newcomers:
             yield (
                 f"replica {name} has restarted empty, with a new node id. A run adds it again once most members have "

@@ -459,7 +459,7 @@ class ShardedRules(ReplaceableMemberRules):
             is_leaving = other.name not in shards.desired if leaving is None else other.name in leaving
             if other.state == SILENT or (other.state == DEAD and not other.lost and not is_leaving):
                 return Refusal(
-                    f"{other.name} is unreachable, so it cannot be made to forget this member, and would bring the "
+                    f"{other.name} does not respond, so it cannot be made to forget this member, and would bring the "
                     f"member back later. Start {other.name}, or remove both",
                     Reason.NO_ANSWER,
                 )

@@ -108,7 +108,7 @@ LINKS = {
     "link_unfinished": Template(Reason.UNSTEADY, "{member:nodes} has not finished adding or dropping {nodes}"),
     "partly_linked": Template(
         Reason.UNSTEADY,
-        "the node is unreachable, and is not linked to {lacking:nodes}",
+        "the node does not respond, and is not linked to {lacking:nodes}",
         "Restore access to it, or restart it",
         headline=_NO_REJOIN,
     ),

@@ -8,7 +8,7 @@ from ..reasons import Reason
 from .template import Playbook, Template
 
 _STILL_LISTED = "the cluster has lost {nodes}, which the source still lists"
-_PAUSED = "the topology is paused until {until:time}, so this task connects no node"
+_PAUSED = "the topology is paused until {until:time}{note:? ({note})}, so this task connects no node"
 
 MEMBERS = {
     "not_ready": Template(

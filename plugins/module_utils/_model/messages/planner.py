@@ -104,7 +104,7 @@ PLANNER = {
     ),
     "no_answer": _about_step(
         Reason.NO_ANSWER,
-        "the member is unreachable, and making the other members disconnect it would break healthy links",
+        "the member does not respond, and making the other members disconnect it would break healthy links",
         "This clears when it responds or the other members drop it",
     ),
     "no_answer.minority": _about_step(
@@ -225,7 +225,7 @@ PLANNER = {
     ),
     "unidentified": _about_step(
         Reason.UNIDENTIFIED,
-        "the listed node {entry} is unreachable and may be this member, because its {origin} matches the member. The "
+        "the listed node {entry} does not respond, and may be this member, because its {origin} matches the member. The "
         "member stays until that node responds",
         "Correct that node's address or {field} in the source, or remove the node from the source",
     ),

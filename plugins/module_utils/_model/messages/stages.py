@@ -11,7 +11,7 @@ from ..findings import Code
 from .template import Template
 
 UNREACHABLE = "{nodes} {nodes:is|are} {is_down:?down}{is_down:!unreachable}"
-"""The reports and the nodes' records add ``is_down``, so that the message has the word for the nodes' state."""
+"""The record of a node adds ``is_down``, so that the message has the word for the nodes' state."""
 AT = "{evidence}{service:? ({service})}"
 _CLIENT_CERTIFICATE = "driver_config.tls.client_cert and client_key"
 _CHECK_VERSIONS = "Check that both sides share a TLS version and a cipher"

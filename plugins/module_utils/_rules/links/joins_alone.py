@@ -26,7 +26,7 @@ _PARTITION_ADVICE = (
     "members except the one whose data you want to keep, then start them again. They lose their changes since the "
     "partition"
 )
-_UNREACHABLE_MESSAGE = "the node is unreachable, so it cannot join. This clears when it responds"
+_UNREACHABLE_MESSAGE = "the node does not respond, so it cannot join. This clears when it responds"
 
 
 @dataclass(frozen=True)
@@ -178,7 +178,7 @@ class _JoinPlanner:
             if not unseen:
                 return None
             return Refusal(
-                f"{min(unseen)} is unreachable and may hold the existing cluster, so no new cluster is formed. "
+                f"{min(unseen)} does not respond, and may hold the existing cluster, so no new cluster is formed. "
                 "Bring it back, or remove it from the source",
                 Reason.UNSEEN,
             )

@@ -238,7 +238,7 @@ def _removal_sort_key(entry: MemberEntry, table: MemberTable) -> tuple[bool, boo
 
 
 def _describe_blocking_voter(entry: MemberEntry) -> str:
-    problem = "cannot be reached by the other members" if entry.peer_problem else "is unreachable"
+    problem = "cannot be reached by the other members" if entry.peer_problem else "does not respond"
     return (
         f"voting member {entry.name} {problem}. No member is added or promoted until that is fixed or this voter is "
         "removed"

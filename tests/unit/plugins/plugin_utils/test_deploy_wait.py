@@ -79,6 +79,7 @@ def test_pause_that_outlasts_the_wait_is_reported_at_once_and_ends_it_early(depl
     result = deploy.wait(300)
     assert (result["failed"], deploy.elapsed) == (True, boots_for + 30)
     assert ("for=0" in deploy.lines[0], "for=0" in result["msg"]) == (True, True)
+    assert (result["msg"].count(" UTC"), result["msg"].count("(upgrade")) == (1, 1)
 
 
 def test_configured_pause_names_its_option(deploy):

@@ -27,7 +27,7 @@ REPORT = Renderer(lambda name: name.partition("@")[2] or name, now=NOW)
 BUILT_IN = {"nodes", "keys", "is_stuck"}
 CONNECTION = {"evidence": ("10.0.0.4:9100",), "error": "the system's error", "alert": "unknown ca", "seconds": 5}
 EXAMPLES: dict[str, dict[str, Any]] = {
-    "members": {"since": NOW - 900, "until": NOW + 7200, "restarted": ("chat@web1",)},
+    "members": {"since": NOW - 900, "until": NOW + 7200, "restarted": ("chat@web1",), "note": "upgrade, ann"},
     "stages": {**CONNECTION, "service": "epmd", "name": "chat.prod.svc.cluster.local"},
     **{f"stages.{key}": {"evidence": ("web4",)} for key in ("name_not_resolved", "dns_timeout")},
     "erlang": {

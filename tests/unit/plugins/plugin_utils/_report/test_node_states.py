@@ -96,8 +96,8 @@ def test_summary_counts_the_members_and_names_the_other_nodes(given, summary):
 @pytest.mark.parametrize(
     ("last", "source", "summary"),
     [
-        ("member", "DNS chat.example.net", "DNS is down. The 4 last known members are connected."),
-        ("apart", "DNS x", "DNS is down. 3 of the 4 last known members are connected; web4 is apart."),
+        ("member", "DNS chat.example.net", "The DNS lookup failed. The 4 last known members are connected."),
+        ("apart", "DNS x", "The DNS lookup failed. 3 of the 4 last known members are connected; web4 is apart."),
         ("member", "DNS x + static list", "The source cannot be read. The 4 last known members are connected."),
     ],
 )
@@ -139,6 +139,7 @@ def test_every_report_has_the_same_summary_and_the_same_word_for_a_state(state):
 )
 def test_message_on_a_silent_node_has_the_word_of_its_state_and_the_next_step(template, record, more, advice):
     found = Finding.from_template(f"stages.{template}", nodes=(NAMES[3],), evidence=("10.0.0.4:9100",))
+    found = found.with_facts(is_down=record["state"] == "down")
     given = chat(record, unreachable={NAMES[3]: "no"}, findings=[finding_to_result(found)], **more)
     message = lines(given)[-1]
     assert format_check_line(parse_result("chat", given)).count("web4 is ") == 1
