@@ -90,7 +90,8 @@ def _assign_change(
     waiting = {host: variables["hostvars"].raw_get(host) for host in unfinished}
     # A host that has failed at another task may be in another section of a block.
     failures = {host: values.get("ansible_failed_task", {}).get("name") for host, values in waiting.items()}
-    takers = [host for host in variables["ansible_play_batch"] if failures.get(host, False) == failures[own]]
+    batch = dict.fromkeys((*variables["ansible_play_batch"], own))  # it omits a failed host in a section always
+    takers = [host for host in batch if failures.get(host, False) == failures[own]]
     discovered = {name: host for host in takers if (name := discovered_node_name(waiting[host]))}
     hosts = {discovered.get(one["name"], one["host"]) for one in result.get("nodes", ()) if one["action"]}
     if not hosts or not hosts.issubset(takers):

@@ -61,6 +61,17 @@ def test_hosts_that_share_no_run_pass_the_change_on(ansible: Ansible, task: dict
         assert _handled(_play(ansible, nodes, {"tasks": [HEAL | task]}, flags=["--forks=1"]).ok()) == ["web3"]
 
 
+def test_host_that_has_failed_reports_its_change_in_an_always_section(ansible: Ansible) -> None:
+    is_web2 = {"when": "inventory_hostname == 'web2'"}
+    with beams(3) as nodes:
+        join(nodes[:2])
+        write(ansible.home, {"chat": static_mesh(nodes)})
+        heal = {"name": "heal", **HEAL, **is_web2}
+        run = _play(ansible, nodes, {"tasks": [{"block": [{"fail": {}, **is_web2}], "always": [heal]}]})
+    (result,) = (one["result"] for one in run.results if (one["task"], one["host"]) == ("heal", "web2"))
+    assert (result["changed"], result.get("msg")) == (True, None)
+
+
 def test_merged_island_and_pruned_node_notify_their_hosts(ansible: Ansible) -> None:
     with beams(5) as nodes:
         join(nodes[:3])
