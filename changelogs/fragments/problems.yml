@@ -9,7 +9,7 @@ minor_changes:
 bugfixes:
   - >-
     A printed command now keeps the run's Vault password option, and what selects its state and cluster, such as
-    ``SELFHEAL_CLUSTER_MEMORY``, ``KUBECONFIG``, ``ANSIBLE_CONFIG`` and ``-e topology_memory``.
+    ``SELFHEAL_CLUSTER_MEMORY``, ``KUBECONFIG``, ``K8S_AUTH_CONTEXT``, ``AWS_PROFILE`` and ``-e topology_memory``.
     Before, it could fail or use another state.
   - >-
     The refusal ``max_prune`` counts the planned and the recent prunes separately, and advises to wait only if that helps.

@@ -17,7 +17,7 @@ _AWX_OPERATIONS = {"": "converge", "converge_remove": "remove", "converge_clear_
 
 def renderer_for(context: RunContext, topology: str) -> Renderer:
     """Return the renderer for the result of a run."""
-    return Renderer(describe_run=partial(describe_run, context, topology))
+    return Renderer(describe_run=partial(describe_run, context, context.limit or topology))
 
 
 def describe_run(context: RunContext, limit: str, playbook: Playbook) -> str:

@@ -38,6 +38,7 @@ class RunContext(NamedTuple):
     ``is_trial``: whether the role ``schedule`` tries a project with this run.
     ``inventories``: the play's inventory sources.
     ``command``: the start of a command line for the same project and state. Empty if no inventory has the topology.
+    ``limit``: the topology's name in the inventory. Its state may have another name.
     ``is_reported``: whether the playbook will print a report, which replaces most warnings.
     ``needs_lasting_state``: whether the task may change a cluster only with a state that outlives the AWX job.
     ``skips_writes``: whether updates change only this run's copy of the state, as in check mode.
@@ -54,6 +55,7 @@ class RunContext(NamedTuple):
     needs_lasting_state: bool = False
     skips_writes: bool = False
     command: str = ""
+    limit: str = ""
 
     def requiring_lasting_state(self) -> RunContext:
         """Require a lasting state in a user's own AWX job. The role ``schedule`` checks its jobs' state itself."""
@@ -67,7 +69,7 @@ class RunContext(NamedTuple):
 
 
 BY_HAND = RunContext()
-_OF_PLAY = ("is_scheduled", "inventories", "named_hosts", "is_reported", "needs_lasting_state", "command")
+_OF_PLAY = ("is_scheduled", "inventories", "named_hosts", "is_reported", "needs_lasting_state", "command", "limit")
 
 
 def read_run_context(variables: Mapping[str, Any] = frozendict(), added: dict[str, str] | None = None) -> RunContext:

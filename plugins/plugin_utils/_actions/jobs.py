@@ -74,8 +74,10 @@ def build_job(
     for warning in short_secret_warnings(spec, arguments):
         Display().warning(warning)
     hosts = {} if "machines" in spec else _describe_named_hosts(caller, arguments)
-    context = with_command(caller.context, environment) if topology and topology.host else caller.context
-    return Job(caller, topology, arguments, place, context._replace(named_hosts=hosts), environment)
+    context = caller.context._replace(named_hosts=hosts)
+    if topology and topology.host:
+        context = with_command(context, environment)._replace(limit=topology.name)
+    return Job(caller, topology, arguments, place, context, environment)
 
 
 def _describe_named_hosts(caller: Caller, arguments: Mapping[str, Any]) -> NamedHosts:

@@ -16,8 +16,12 @@ from .playbooks import is_own_playbook
 from .vault import vault_options
 
 _MEMORY = "SELFHEAL_CLUSTER_MEMORY"
-_SELECTING = (_MEMORY, "KUBECONFIG", "ANSIBLE_CONFIG", "ANSIBLE_VAULT_PASSWORD_FILE")
-"""These may have been set for one command only. Each holds a path, and so no secret."""
+_SELECTING = (
+    *(_MEMORY, "ANSIBLE_CONFIG", "ANSIBLE_VAULT_PASSWORD_FILE", "AWS_PROFILE", "AWS_REGION"),
+    *("KUBECONFIG", "K8S_AUTH_CONTEXT", "K8S_AUTH_HOST", "K8S_AUTH_KUBECONFIG"),
+)
+"""These may have been set for one command only. Each holds a path, a name or a URL."""
+_LOGIN_IN_URL = re.compile(r"(?<=://)[^/]*@")
 _LOGIN = {"remote_user": "--user", "private_key_file": "--private-key", "become_user": "--become-user"}
 _VOLUME_VERSION = re.compile(r"/\.\.[^/]+")
 """The hidden directory to which Kubernetes links the files of a ConfigMap or a Secret."""
@@ -37,7 +41,8 @@ def with_command(run: RunContext, added: Mapping[str, str] | None = None) -> Run
         names = (_MEMORY,) if environment.get(_MEMORY, "").startswith("kubernetes:") else ()
     else:
         words += *vault_options(), *_login_options(), *own_variable_arguments()
-    assignments = (f"{name}={shlex.quote(environment[name])} " for name in names if environment.get(name))
+    values = {name: _LOGIN_IN_URL.sub("", environment[name]) for name in names if environment.get(name)}
+    assignments = (f"{name}={shlex.quote(value)} " for name, value in values.items())
     return run._replace(command="".join(assignments) + shlex.join(words))
 
 

@@ -47,3 +47,17 @@ def test_command_in_a_modules_finding_removes_the_member(ansible):
         )
         ansible.paste_line(finding["message"]).ok()
         assert is_whole(nodes[:2])
+
+
+def test_command_selects_the_host_of_a_topology_whose_state_has_another_name(ansible):
+    with beams(3) as nodes:
+        join(nodes)
+        options = static_mesh(nodes[:2], policy={"scope": ["*"]}, name="chat")
+        hosts = {"chat_prod": {f"topology_{key}": value for key, value in options.items()}}
+        group = {"hosts": hosts, "vars": {"ansible_connection": "local"}}
+        (file := ansible.home / "hosts.json").write_text(json.dumps({"topologies": group}))
+        result = ansible.module("selfheal.cluster.membership", "-i", str(file), topology="chat_prod")
+        (finding,) = (one for one in result["findings"] if one["code"] == "guests")
+        assert " --limit chat_prod " in finding["message"]
+        ansible.paste_line(finding["message"]).ok()
+        assert is_whole(nodes[:2])
