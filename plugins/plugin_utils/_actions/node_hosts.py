@@ -34,12 +34,15 @@ def add_hosts(caller: Caller, runs: Iterable[tuple[Mapping[str, Any], Mapping[st
     :param runs: the arguments and the result of each topology.
     """
     variables, records = caller.variables, list[NodeResult]()
+    known = set(variables["groups"]["all"])
     for arguments, result in runs:
         strategies = (str(one.get("strategy")) for one in written_sources(arguments).values())
         if "verdict" in result and not all(one.startswith("kubernetes") for one in strategies):
             named = find_discovered_hosts(str(arguments.get("topology")), variables, is_strict=True)
             for record in (one for one in result.get("nodes", ()) if not one["pod"]):
-                record["host"] = record["host"] or named.get(record["name"])
+                # The source may read another inventory. A report can show its name, but a task would reach any machine.
+                is_usable = caller.is_in_our_playbook or record["host"] in known
+                record["host"] = (is_usable and record["host"]) or named.get(record["name"])
                 records += () if record["host"] else (record,)
     if records and (machines := describe_machines(variables["groups"]["all"], variables, caller.templar, True)):
         for record, hosts in zip(records, _match(records, machines), strict=True):

@@ -37,14 +37,14 @@ def dns(monkeypatch, tmp_path):
     return server
 
 
-def hosts_of(inventory, *nodes, strategy="dns", groups=None):
+def hosts_of(inventory, *nodes, strategy="dns", groups=None, is_report=False):
     variables = {
         "groups": {"all": list(inventory), **(groups or {})},
         "hostvars": SimpleNamespace(raw_get=inventory.get),
     }
     records = [{"address": None, "host": None, "pod": None, "listed": True, **one} for one in nodes]
     runs = [({"topology": "chat", "strategy": strategy}, {"verdict": "whole", "nodes": records})]
-    node_hosts.add_hosts(SimpleNamespace(variables=variables, templar=Templar()), runs)
+    node_hosts.add_hosts(SimpleNamespace(variables=variables, templar=Templar(), is_in_our_playbook=is_report), runs)
     return [one["host"] for one in records]
 
 
@@ -64,7 +64,9 @@ def placed(node, is_shared):
         ({"web2": AT_NODE, "db2": AT_NODE}, {**NODE, "name": "chat@web2"}, "web2"),
         ({"web1": {}, "web2": AT_NODE}, {**NODE, "name": "chat@web1"}, None),
         ({"a": {**AT_NODE, "port": 7001}, "b": {**AT_NODE, "port": 7002}}, {**NODE, "name": "10.0.0.2:7002"}, "b"),
-        ({"web2": AT_NODE}, {**NODE, "host": "named-by-source"}, "named-by-source"),
+        ({"web2": AT_NODE, "named": {}}, {**NODE, "host": "named"}, "named"),
+        ({"web2": AT_NODE}, {**NODE, "host": "of-another-inventory"}, "web2"),
+        ({}, {**NODE, "host": "of-another-inventory"}, None),
         ({"web2": AT_NODE, "web3": {}}, {**NODE, "pod": "chat-0"}, None),
         (
             {"localhost": {}, "box": {"ansible_host": "127.0.0.1"}},
@@ -96,6 +98,10 @@ def test_first_label_is_no_match(inventory, address):
 def test_host_that_the_option_hostnames_has_created_is_the_host():
     inventory = {"web2": placed(NODE["name"], is_shared=False)}
     assert hosts_of(inventory, NODE, groups={"cluster_chat": ["web2"]}) == ["web2"]
+
+
+def test_report_keeps_the_name_from_an_inventory_that_only_the_source_reads():
+    assert hosts_of({}, {**NODE, "host": "web2"}, is_report=True) == ["web2"]
 
 
 def test_topology_is_no_machine():
