@@ -12,7 +12,7 @@ from .._model.nodes import node_host
 from .._model.plan import CONNECT, PRUNE, REFUSE
 from .._model.reasons import GOOD_STATES, NodeState
 from .._model.results import NodePairResult, NodeProblem, NodeResult
-from .findings import finding_to_result, findings_to_result
+from .findings import finding_to_result, findings_to_result, offer_removals
 from .nodes import NodeRecord
 from .record import RunRecord
 lazy from .._model.machines import identify_members
@@ -31,7 +31,7 @@ def nodes_to_result(record: RunRecord, actions: Mapping[str, str]) -> list[NodeR
         identities.update(identify_members([name], (), record.changes.pruned_in[name]))
     addresses = {name: one.address for name, one in identities.items() if one.has_address}
     steps = {name: one for one in record.step_findings for name in one.nodes}
-    results: list[NodeResult] = []
+    removable, results = record.removable_keys, list[NodeResult]()
     for name, one in sorted(records.items()):
         attributes = one.source.attributes if one.source else {}
         is_refused = one.step is not None and one.step.kind == REFUSE
@@ -39,6 +39,7 @@ def nodes_to_result(record: RunRecord, actions: Mapping[str, str]) -> list[NodeR
         problem = steps[name] if has_failed_step else one.problem
         if problem and problem.template and one.state == NodeState.DOWN:
             problem = problem.with_facts(is_down=True)
+        problem = problem and next(offer_removals([problem], removable))
         results.append(
             {
                 "name": name,

@@ -89,3 +89,12 @@ def test_link_to_an_unreachable_member_is_the_action_of_the_node_that_was_apart(
     runs = Runs(tmp_path, Cluster([A, B, C], [D], transitive=False))
     runs.cluster.unreachable.add(A)
     assert by_name(runs.converge([A, B, C, D]), "action") == {D: "connect"}
+
+
+@pytest.mark.parametrize(("min_nodes", "is_offered"), [(3, True), (4, False)])
+def test_problem_offers_a_removal_only_if_a_run_would_make_it(tmp_path, min_nodes, is_offered) -> None:
+    runs = Runs(tmp_path, Cluster([A, B, C, D]), policy={"prune": False, "min_nodes": min_nodes})
+    runs.converge([A, B, C, D])
+    result = runs.inspect([A, B, C])
+    assert bool(result["removable"]) == is_offered
+    assert (f"To remove {D}" in by_name(result, "problem")[D]["message"]) == is_offered
