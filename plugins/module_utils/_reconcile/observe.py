@@ -24,6 +24,9 @@ from .debug_log import log_observation
 from .job import Draft, Job
 from .planning import make_plan
 
+_ADDRESSES_LAST = 86400.0
+"""Seconds for which the last known members are queried. A login at an old address may reach a foreign machine."""
+
 
 async def read_cluster(
     driver: Driver, state: TopologyState, policy: Policy, discovery: Discovery, nodes: Sequence[Node]
@@ -63,6 +66,8 @@ async def observe_last_members(topology: Topology, driver: Driver, state: Topolo
     may_be_foreign = cluster.reads_project and cluster.label and cluster.label not in state.store.state.files
     needs_source = topology.driver_config.get("transport") == "port_forward"
     if may_be_foreign or needs_source or not (stored and stored.source == state.recorder.run.exact_source):
+        return Observation({})
+    if abs(state.store.clock().wall - stored.at) > _ADDRESSES_LAST:
         return Observation({})
     with log_duration("query the last known members"), suppress(ClusterError):  # the source's failure is reported
         return await read_cluster(driver, state, topology.policy, Discovery.complete(stored.nodes), stored.nodes)

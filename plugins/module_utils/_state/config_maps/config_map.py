@@ -170,9 +170,12 @@ class StateConfigMap(StateBackend):
 
 
 def _encode_to_fit(state: State, now: ClockReading) -> bytes:
-    """Encode the state. If it is too large, drop the older node lists and departures, on which no removal relies."""
+    """Encode the state. If it is too large, drop what no removal needs: last members, old lists and departures."""
     while True:
         document = encode_state(state, now)
+        if len(document) > _MAX_STATE_BYTES and state.last_members:
+            state.last_members = None
+            continue
         if len(document) <= _MAX_STATE_BYTES or (len(state.polls.lists) < 2 and not state.left):
             return document
         del state.polls.lists[: len(state.polls.lists) // 2]

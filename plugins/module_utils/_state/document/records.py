@@ -90,10 +90,11 @@ class OutsideSince(NamedTuple):
 
 
 class LastMembers(NamedTuple):
-    """The members that a source last listed, and a digest of that source and the driver."""
+    """The members that a source last listed, a digest of that source and the driver, and the Unix time."""
 
     source: str
     nodes: tuple[Node, ...]
+    at: float
 
 
 class PendingChange(NamedTuple):

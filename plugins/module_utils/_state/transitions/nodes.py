@@ -22,6 +22,8 @@ from .timers import without_absences
 
 _POD = "pod "
 _WRITTEN, _GENERATED = "written", "generated"
+_LAST_MEMBERS_RENEWAL = 3600.0
+"""Seconds after which the time of an unchanged list is stored again, so that most runs have nothing to write."""
 
 
 def with_records(state: State, changed: Mapping[str, KnownNode]) -> State:
@@ -149,7 +151,9 @@ def record_last_members(state: State, reading: ClusterReading) -> State:
         for one in sorted(discovery.nodes, key=lambda one: one.name)
         if one.name in members
     )
-    return replace(state, last_members=LastMembers(reading.run.exact_source, tuple(nodes)))
+    old, new = state.last_members, LastMembers(reading.run.exact_source, tuple(nodes), reading.now.wall)
+    is_current = old and old._replace(at=new.at) == new and abs(new.at - old.at) < _LAST_MEMBERS_RENEWAL
+    return state if is_current else replace(state, last_members=new)
 
 
 def record_processes(state: State, reading: ClusterReading) -> State:

@@ -11,6 +11,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_results import info_result
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.config_maps import config_map
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.schema import decode_state, encode_state
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.hooked_runs import HookedRuns
@@ -78,3 +80,22 @@ def test_members_that_another_cluster_file_has_listed_are_not_queried(runs, quer
     state.pause.cluster.reads_project, state.pause.cluster.label = True, "staging/chat.cluster.yml"
     monkeypatch.setattr(runs, "open_state", lambda: state)
     assert (inspect_in_outage(runs)["nodes"], queried) == ([], [])
+
+
+@pytest.mark.parametrize(("is_listed_again", "count"), [(False, 0), (True, 3)])
+def test_addresses_that_are_older_than_a_day_get_no_password(runs, queried, is_listed_again, count):
+    runs.clock.advance(23 * 3600)
+    assert len(inspect_in_outage(runs)["nodes"]) == 3
+    if is_listed_again:
+        runs.inspect(Discovery.complete(NODES).derive(is_generated=True))
+    runs.clock.advance(2 * 3600)
+    queried.clear()
+    assert (len(inspect_in_outage(runs)["nodes"]), bool(queried)) == (count, is_listed_again)
+
+
+def test_last_members_make_no_state_too_large_for_its_config_map(runs, monkeypatch):
+    state, now = runs.open_state().store.state, runs.clock()
+    limit = len(encode_state(replace(state, last_members=None), now))
+    monkeypatch.setattr(config_map, "_MAX_STATE_BYTES", limit)
+    document = config_map._encode_to_fit(state, now)
+    assert (len(document), len(decode_state(document, now).polls.lists)) == (limit, 1)

@@ -80,7 +80,7 @@ EVERY_FIELD = State(
     member_pods=frozenset(["uid"]),
     outside={"uid": OutsideSince(1e9, True)},
     last_members=LastMembers(
-        "digest", (Node("a", "10.0.0.1", port=2379, port_is_hint=True, scheme="https"), Node("b"))
+        "digest", (Node("a", "10.0.0.1", port=2379, port_is_hint=True, scheme="https"), Node("b")), 1e9
     ),
     troubles=Troubles(
         {"a": Timer(1.0, 2.0, "id")},
