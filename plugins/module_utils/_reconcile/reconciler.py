@@ -12,7 +12,7 @@ from .._drivers.base import Driver
 from .._io.run_context import RunMode
 from .._model.errors import ClusterError, RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
-from .._model.nodes import FAILED, READY, Discovery
+from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.reasons import Reason
@@ -162,8 +162,8 @@ class Reconciler:
         if self.record.harm:
             raise RoundAborted("\n".join(self.record.harm))
         self._named.fail_if_one_stays(self.record, check_mode)
-        must_reach_all = self._topology.policy.on_unreachable == "fail"
-        if must_reach_all and self.record.has_unreachable_desired_node(READY):
+        unreachable = {name for name, one in self.record.nodes.items() if one.is_ready and one.failure}
+        if self._topology.policy.on_unreachable == "fail" and unreachable - self.record.observation.yet_to_respond:
             self.record.abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
 
     def _start_run(self, mode: RunMode) -> None:

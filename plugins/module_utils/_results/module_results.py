@@ -135,7 +135,7 @@ def _build_common_result(record: RunRecord, plan: Plan, actions: Mapping[str, st
         "missing": [one.name for one in nodes if one.listed and one.state not in (NodeState.MEMBER, NodeState.LEAVING)],
         "extra": [one.name for one in nodes if one.listed is False and one.name in plan.managed],
         "views": _peer_lists_by_member(record),
-        "islands": [list(island) for island in record.islands],
+        "islands": [list(island) for island in record.nodes.islands],
         "refused": [
             {
                 "node": action.node,

@@ -4,6 +4,9 @@
 """Builds one record for each node that is listed or is a member. No plan depends on the records.
 
 The verdict, the result keys about nodes, the diff and the reports are all views of these records.
+
+A node's state follows from two questions. ``_Cluster.find_health`` answers the first: does the node work as a member?
+``_judge`` answers the second: should it? A node that is leaving or starting is no fault if it does not work.
 """
 
 from collections.abc import Mapping, Sequence, Set
@@ -12,14 +15,14 @@ from typing import NamedTuple
 
 from .._model.findings import NO_ANSWER_CODES, Code, Finding
 from .._model.graph import find_connected_groups, vertex_cover
-from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
+from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry
 from .._model.names import abbreviate_names
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Discovery, Node
 from .._model.observation import Observation, Unreachable, View
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
 from .._model.reasons import FAULTY_STATES, NodeState, Reason
 from .._model.trouble import Outsider
-from .islands import links_to_report
+from .islands import Islands, links_to_report
 from .roster import is_reported_down
 
 _STOPPED = (Code.NOT_RUNNING, Code.PORT_CLOSED)
@@ -27,17 +30,23 @@ _STOPPED = (Code.NOT_RUNNING, Code.PORT_CLOSED)
 _MAY_RUN = (Code.UNRESPONSIVE, Code.PORT_FORWARD_FAILED)
 """The failures that come from a process which hangs, or from the way to the node."""
 _KEPT = (Reason.PROTECTED, Reason.OUT_OF_SCOPE)
-_NOT_READ = Finding("the run ended before it had read the cluster", Code.NOT_QUERIED)
-_STOPPING = Finding("it is shutting down", Reason.TERMINATING)
 _REPORTED_DOWN = Finding("the members report that it is down", Code.UNREACHABLE)
 
-type _Judgement = tuple[NodeState, Finding | None]
+
+class _Status(NamedTuple):
+    state: NodeState
+    problem: Finding | None = None
+
+
+_STOPPING = _Status(NodeState.LEAVING, Finding("it is shutting down", Reason.TERMINATING))
+_IN_MAINTENANCE = _Status(NodeState.MAINTENANCE, Finding("the node is in maintenance", Reason.MAINTENANCE))
+_NOT_READ = _Status(NodeState.UNKNOWN, Finding("the run ended before it had read the cluster", Code.NOT_QUERIED))
 
 
 class NodeRecord(NamedTuple):
     """What a run knows about one node. ``NodeResult`` describes the public fields.
 
-    ``source``: the node's entry in the source.
+    ``source``, ``entry``: the node's entries in the source and in the member table.
     ``step``: the plan's first decision about the node.
     ``failure``: why the node could not be queried.
     ``island``: the number of the node's group of linked nodes, if it is in one.
@@ -51,6 +60,7 @@ class NodeRecord(NamedTuple):
     member: bool | None
     problem: Finding | None = None
     source: Node | None = None
+    entry: MemberEntry | None = None
     step: Action | None = None
     failure: Unreachable | None = None
     island: int | None = None
@@ -68,132 +78,116 @@ class NodeRecord(NamedTuple):
         return self.state in FAULTY_STATES or (is_away and self.is_ready)
 
 
+class Records(dict[str, NodeRecord]):
+    """The records by name, sorted. ``islands``: the groups of linked nodes, the largest first."""
+
+    islands: Islands = ()
+
+
 def build_records(
     discovery: Discovery,
     observation: Observation,
     plan: Plan | None,
     outsiders: Mapping[str, Outsider] = frozendict(),
     in_maintenance: Set[str] = frozenset(),
-) -> dict[str, NodeRecord]:
-    """Return the records by name, sorted.
+) -> Records:
+    """Return the record of each node.
 
     :param plan: the steps that are still outstanding, or None if no plan was made.
     """
     cluster = _Cluster(discovery, observation, plan if plan and discovery.status != FAILED else Plan(), outsiders)
-    records = {}
+    records = Records()
+    records.islands = cluster.islands
     for name in sorted(cluster.names):
-        source = cluster.sources.get(name)
-        listed = True if source else False if discovery.status == COMPLETE else None
-        as_wanted = cluster.judge_as_wanted(name)
-        state, problem = cluster.judge(name, listed, as_wanted)
-        if name in in_maintenance and state not in (NodeState.MEMBER, NodeState.KEPT):
-            state, problem = NodeState.MAINTENANCE, Finding("the node is in maintenance", Reason.MAINTENANCE)
-        member = name in cluster.members if observation.peer_lists else None
-        problem, defect = (one and replace(one, nodes=(name,)) for one in (problem, as_wanted[1]))
-        step, failure = cluster.steps.get(name), observation.unreachable.get(name)
-        if state == NodeState.DOWN and failure and failure.template:
-            failure = failure.with_facts(is_down=True)
-        details = source, step, failure, cluster.islands.get(name), defect, outsiders.get(name)
-        records[name] = NodeRecord(name, state, listed, member, problem, *details)
+        node = cluster.gather_facts(name)
+        health = cluster.find_health(node)
+        status = _judge(node, health)
+        if name in in_maintenance and status.state not in (NodeState.MEMBER, NodeState.KEPT):
+            status = _IN_MAINTENANCE
+        if status.state == NodeState.DOWN and node.failure and node.failure.template:
+            node = node._replace(failure=node.failure.with_facts(is_down=True))
+        problem, defect = (one.problem and replace(one.problem, nodes=(name,)) for one in (status, health))
+        records[name] = node._replace(state=status.state, problem=problem, defect=defect)
     return records
 
 
 class _Cluster:
-    """The facts that the records of all nodes share.
-
-    ``members``: the names in the member table or, in a mesh, the island with the most nodes that runs connect.
-    """
+    """The facts that the records of all nodes share, and the rules for a node's health."""
 
     def __init__(
         self, discovery: Discovery, observation: Observation, plan: Plan, outsiders: Mapping[str, Outsider]
     ) -> None:
         self._observation, self._table, self._outsiders = observation, observation.member_table, outsiders
-        self.sources = {node.name: node for node in discovery.nodes}
-        self.steps = {one.node: one for one in reversed(plan.actions)}
-        self.names = discovery.names.union(self.steps, self._table.by_name if self._table else ())
+        self._sources = {node.name: node for node in discovery.nodes}
+        self._is_list_complete = discovery.status == COMPLETE
+        self._steps = {one.node: one for one in reversed(plan.actions)}
+        self.names = discovery.names.union(self._steps, self._table.by_name if self._table else ())
         if discovery.status == FAILED:
             self.names = self.names.union(observation.members, observation.unreachable)
-        views = observation.views
-        left_alone = (name for name, step in self.steps.items() if step.kind == KEEP)
-        self._peers = (discovery.names or self.names).intersection(views).difference(left_alone)
-        self._lacking: Mapping[str, Set[str]] = {}
-        groups = find_connected_groups(links_to_report(observation), plan.managed or self.names)
-        self.islands = {name: number for number, group in enumerate(groups) for name in group}
-        if self._table:
-            self.members = frozenset(self._table.by_name)
-        elif observation.is_full_mesh and views:
-            self.members = observation.members
-        else:
-            island = frozenset(max(groups, key=lambda one: len(self._peers.intersection(one)), default=()))
-            unmanaged = self.names - plan.managed if plan.managed else frozenset()
-            self.members = island.union(*(views[name].connected_peers & unmanaged for name in island & views.keys()))
-            self._lacking = _blame_missing_links(self._peers & island, observation)
+        self.islands = find_connected_groups(links_to_report(observation), plan.managed or self.names)
+        self._island_of = {name: number for number, island in enumerate(self.islands) for name in island}
+        left_alone = (name for name, step in self._steps.items() if step.kind == KEEP)
+        # The responding nodes that runs link to each other.
+        self._peers = (discovery.names or self.names).intersection(observation.views).difference(left_alone)
+        self._members, self._lacking_links = self._find_members(plan.managed or self.names)
         silent = sum(one.code in NO_ANSWER_CODES and not _has_stopped(one) for one in observation.unreachable.values())
         self._may_be_cut_off = silent > len(observation.peer_lists)  # on the small side of a partition
 
-    def judge(self, name: str, listed: bool | None, as_wanted: _Judgement) -> _Judgement:
-        """Return a node's state and problem, given what the source and the plan say about it."""
-        source, step = self.sources.get(name), self.steps.get(name)
-        entry = self._table.by_name.get(name) if self._table else None
-        if (source and source.state == TERMINATING) or as_wanted[0] == NodeState.LEAVING:
-            return NodeState.LEAVING, _STOPPING
-        if step and step.reason == Reason.GUEST:
-            return NodeState.GUEST, replace(step.finding, code=Code.GUESTS) if step.finding else None
-        if (step and step.reason in _KEPT) or (listed is False and not step):
-            if entry and entry.voter and entry.state != RUNS:
-                return NodeState.UNREACHABLE, self._observation.unreachable.get(name, _REPORTED_DOWN)
-            return NodeState.KEPT, None
-        if listed is False and step:
-            return NodeState.LEAVING, _explain_step(step)
-        state, problem = as_wanted
-        if state == NodeState.DOWN and not listed:
-            return NodeState.UNREACHABLE, problem
-        if state == NodeState.MEMBER or not (source and source.state == NOT_READY):
-            return state, problem
-        if (outsider := self._outsiders.get(name)) and outsider.is_fault:
-            is_left_out = bool(step and step.reason == Reason.NOT_READY and not outsider.is_lost)
-            apart = Finding.from_template("members.not_ready", since=outsider.since, is_left_out=is_left_out)
-            return (NodeState.APART, apart) if state in (NodeState.APART, NodeState.JOINING) else (state, problem)
-        # A node that is not ready may be starting, unless it has a vote, or has gone silent with its links still up.
-        why = self._observation.unreachable.get(name)
-        is_lost = state == NodeState.UNREACHABLE and name in self.members and not (entry or (why and _has_stopped(why)))
-        is_voter = entry is not None and entry.voter and entry.state != UNSTARTED
-        if is_lost or is_voter or state == NodeState.UNKNOWN:
-            return state, problem
-        return NodeState.JOINING, why or (_explain_step(step) if step else problem)
+    def _find_members(self, managed: frozenset[str]) -> tuple[frozenset[str], Mapping[str, Set[str]]]:
+        """Return the members, and the missing links of those that lack any.
 
-    def judge_as_wanted(self, name: str) -> _Judgement:
-        """Return the state and the problem that a node would have if the source listed it as ready."""
-        observation, step = self._observation, self.steps.get(name)
-        why = observation.unreachable.get(name)
-        entry = self._table.by_name.get(name) if self._table else None
+        In a mesh, the members are the island with the most peers, and the unmanaged nodes that are linked to it.
+        """
+        views = self._observation.views
+        if self._table:
+            return frozenset(self._table.by_name), {}
+        if self._observation.is_full_mesh and views:
+            return self._observation.members, {}
+        island = frozenset(max(self.islands, key=lambda one: len(self._peers.intersection(one)), default=()))
+        unmanaged = self.names - managed
+        members = island.union(*(views[name].connected_peers & unmanaged for name in island & views.keys()))
+        return members, _blame_missing_links(self._peers & island, self._observation)
+
+    def gather_facts(self, name: str) -> NodeRecord:
+        """Return a node's record, still without its state and its problem."""
+        return NodeRecord(
+            name,
+            NodeState.UNKNOWN,
+            listed=True if name in self._sources else False if self._is_list_complete else None,
+            member=name in self._members if self._observation.peer_lists else None,
+            source=self._sources.get(name),
+            entry=self._table.by_name.get(name) if self._table else None,
+            step=self._steps.get(name),
+            failure=self._observation.unreachable.get(name),
+            island=self._island_of.get(name),
+            outsider=self._outsiders.get(name),
+        )
+
+    def find_health(self, node: NodeRecord) -> _Status:
+        """Return the status that a node would have if the source listed it as ready."""
+        name, failure, observation = node.name, node.failure, self._observation
         if name in observation.views and observation.views[name].stopping:
-            return NodeState.LEAVING, _STOPPING
-        if (why and why.code == Code.NOT_QUERIED) or not (why or observation.peer_lists):
-            return NodeState.UNKNOWN, why or _NOT_READ
-        if why and why.code not in NO_ANSWER_CODES:
-            return NodeState.UNUSABLE, why
+            return _STOPPING
+        if failure and failure.code == Code.NOT_QUERIED:
+            return _Status(NodeState.UNKNOWN, failure)
+        if not (failure or observation.peer_lists):
+            return _NOT_READ
+        if failure and failure.code not in NO_ANSWER_CODES:
+            return _Status(NodeState.UNUSABLE, failure)
         if self._table and name in self._table.foreign_nodes:
-            return NodeState.UNUSABLE, self._table.foreign_nodes[name]
-        is_missed = entry.state != RUNS if entry else name in observation.down and name not in self.members
-        if why or (is_missed and name not in observation.peer_lists):
-            state = NodeState.DOWN if self._is_down(name, why) else NodeState.UNREACHABLE
-            awaits_start = step and step.reason == Reason.AWAITING_START
-            return state, _explain_step(step) if step and awaits_start else why or _REPORTED_DOWN
-        if fault := self._describe_fault(name):
-            is_refused = step and step.kind == REFUSE and step.refused == CONNECT
-            return NodeState.APART, _explain_step(step) if step and is_refused else Finding(fault, Code.APART)
-        if entry and step and CONNECT in (step.kind, step.refused):
-            return NodeState.JOINING, _explain_step(step)
-        if entry and entry.awaits_vote:
-            return NodeState.JOINING, Finding("it has not been promoted yet", Code.STEP_PENDING)
-        return NodeState.MEMBER, None
+            return _Status(NodeState.UNUSABLE, self._table.foreign_nodes[name])
+        is_missed = node.entry.state != RUNS if node.entry else name in observation.down and not node.member
+        if failure or (is_missed and name not in observation.peer_lists):
+            state = NodeState.DOWN if self._is_down(node) else NodeState.UNREACHABLE
+            if node.step and node.step.reason == Reason.AWAITING_START:
+                return _Status(state, _explain_step(node.step))
+            return _Status(state, failure or _REPORTED_DOWN)
+        return self._find_health_of_running(node)
 
-    def _is_down(self, name: str, why: Unreachable | None) -> bool:
+    def _is_down(self, node: NodeRecord) -> bool:
         """Return True if nothing shows that a node which gave no answer is running, or may be."""
-        table = self._table
-        entry = table.by_name.get(name) if table else None
-        if why and (why.silent or (why.code in _MAY_RUN and not why.is_down)):
+        table, entry, failure = self._table, node.entry, node.failure
+        if failure and (failure.silent or (failure.code in _MAY_RUN and not failure.is_down)):
             return False
         if table and entry:
             if entry.state in (DEAD, UNSTARTED) or is_reported_down(entry, table, self._observation):
@@ -201,25 +195,74 @@ class _Cluster:
             could_confirm = entry.state == SILENT and table.can_commit_changes and not entry.is_unconfirmed
             if entry.state == RUNS or could_confirm:
                 return False
-        elif not table and name in self._observation.responding_or_linked_nodes:
+        elif not table and node.name in self._observation.responding_or_linked_nodes:
             return False
         # The source's own probe of an outsider fails too.
-        return not why or _has_stopped(why) or name in self._outsiders or not self._may_be_cut_off
+        return not failure or _has_stopped(failure) or node.outsider is not None or not self._may_be_cut_off
 
-    def _describe_fault(self, name: str) -> str:
+    def _find_health_of_running(self, node: NodeRecord) -> _Status:
+        step, entry = node.step, node.entry
+        if separation := self._describe_separation(node):
+            is_refused = step and step.kind == REFUSE and step.refused == CONNECT
+            problem = _explain_step(step) if step and is_refused else Finding(separation, Code.APART)
+            return _Status(NodeState.APART, problem)
+        if entry and step and CONNECT in (step.kind, step.refused):
+            return _Status(NodeState.JOINING, _explain_step(step))
+        if entry and entry.awaits_vote:
+            return _Status(NodeState.JOINING, Finding("it has not been promoted yet", Code.STEP_PENDING))
+        return _Status(NodeState.MEMBER)
+
+    def _describe_separation(self, node: NodeRecord) -> str:
         """Return what separates a running node from the cluster, if anything does."""
-        if name not in self.members:
-            return (
-                "it runs, but is not in the member list" if self._table else "it runs, but has no link to the cluster"
-            )
-        if self._table:
-            entry = self._table.by_name[name]
+        name, entry = node.name, node.entry
+        if entry:
             return entry.peer_problem or ("" if entry.state == RUNS else "it runs, but is cut off from the members")
-        if name in self._lacking:
-            return f"it has no link to {abbreviate_names(self._lacking[name])}"
+        if self._table:
+            return "it runs, but is not in the member list"
+        if not node.member:
+            return "it runs, but has no link to the cluster"
+        if name in self._lacking_links:
+            return f"it has no link to {abbreviate_names(self._lacking_links[name])}"
         if name in self._peers or self._observation.is_full_mesh:
             return ""
-        return describe_missing_links(name, self._peers & self.members - self._lacking.keys(), self._observation.views)
+        fully_linked = (self._peers & self._members) - self._lacking_links.keys()
+        return describe_missing_links(name, fully_linked, self._observation.views)
+
+
+def _judge(node: NodeRecord, health: _Status) -> _Status:
+    """Return a node's status, given its health and what the source and the plan intend for it."""
+    step, readiness = node.step, node.source and node.source.state
+    if readiness == TERMINATING or health.state == NodeState.LEAVING:
+        return _STOPPING
+    if step and step.reason == Reason.GUEST:
+        return _Status(NodeState.GUEST, step.finding and replace(step.finding, code=Code.GUESTS))
+    if (step and step.reason in _KEPT) or (node.listed is False and not step):
+        if node.entry and node.entry.voter and node.entry.state != RUNS:  # the quorum lacks its vote
+            return _Status(NodeState.UNREACHABLE, node.failure or _REPORTED_DOWN)
+        return _Status(NodeState.KEPT)
+    if node.listed is False and step:
+        return _Status(NodeState.LEAVING, _explain_step(step))
+    if health.state == NodeState.DOWN and not node.listed:  # users start a node that is down, and it may be retired
+        return _Status(NodeState.UNREACHABLE, health.problem)
+    if readiness == NOT_READY and health.state not in (NodeState.MEMBER, NodeState.UNKNOWN):
+        return _judge_not_ready(node, health)
+    return health
+
+
+def _judge_not_ready(node: NodeRecord, health: _Status) -> _Status:
+    """Return the status of a node that is neither ready nor working. It is joining unless something shows a fault."""
+    step, entry, failure, outsider = node.step, node.entry, node.failure, node.outsider
+    if outsider and outsider.is_fault:
+        if health.state not in (NodeState.APART, NodeState.JOINING):
+            return health
+        is_left_out = bool(step and step.reason == Reason.NOT_READY and not outsider.is_lost)
+        problem = Finding.from_template("members.not_ready", since=outsider.since, is_left_out=is_left_out)
+        return _Status(NodeState.APART, problem)
+    has_vote = entry and entry.voter and entry.state != UNSTARTED
+    is_silent_but_linked = health.state == NodeState.UNREACHABLE and node.member and not entry
+    if has_vote or (is_silent_but_linked and not (failure and _has_stopped(failure))):
+        return health
+    return _Status(NodeState.JOINING, failure or (_explain_step(step) if step else health.problem))
 
 
 def _has_stopped(why: Unreachable) -> bool:

@@ -44,7 +44,7 @@ from .findings import (
     unreachable_findings,
 )
 from .islands import Islands, find_islands
-from .nodes import NodeRecord, attribute_actions, build_records
+from .nodes import NodeRecord, Records, attribute_actions, build_records
 from .phases import Phases
 from .roster import Sighting
 from .verdict import find_verdicts
@@ -121,7 +121,7 @@ class RunRecord:
     ``harm``: a message for each step that made the cluster worse. The run fails with them.
     ``refused_by_name``: the members that ``remove`` names, if the run fails only because their removals are refused.
     ``confirmation_notes``: the notes of the discoveries that confirmed a prune. Only those make the cross-check.
-    ``outsiders``: the listed nodes that are neither ready nor working members, as ``find_outsiders`` returns them.
+    ``find_outsiders``: returns the listed nodes that are neither ready nor working members.
 
     :param earlier: the baseline for this run's events. The default is the run's own first observation.
     :param emit: receives an event when the run has been waiting for a long time.
@@ -154,7 +154,6 @@ class RunRecord:
         self.discovery: Discovery | None = None
         self.observation = Observation({})
         self.plan: Plan | None = None
-        self.islands: Islands = ()
         self.rules: Rules | None = None
         self.predicted: Plan | None = None
         self.harm: list[str] = []
@@ -165,10 +164,10 @@ class RunRecord:
         self.sightings: list[Sighting] = []
         self.stored_events: list[StoredEvent] = []
         self.find_outsiders: Callable[[Discovery, Observation], Mapping[str, Outsider]] = lambda *_seen: {}
-        self.outsiders: Mapping[str, Outsider] = {}
+        self._outsiders: Mapping[str, Outsider] = {}
         self.find_in_maintenance: Callable[[Discovery, Observation], Set[str]] = lambda *_seen: frozenset()
         self.nodes_before: Mapping[str, NodeRecord] | None = None
-        self._nodes: tuple[Sequence[object], Mapping[str, NodeRecord]] = (None, None, None), {}
+        self._nodes: tuple[Sequence[object], Records] = (None, None, None), Records()
         self.verdict_before = earlier.verdict
         self._findings: dict[Finding, None] = {}
         self._is_unreachable_node_fatal = False
@@ -180,12 +179,12 @@ class RunRecord:
         return self._whole_list or self.discovery
 
     @property
-    def nodes(self) -> Mapping[str, NodeRecord]:
+    def nodes(self) -> Records:
         """The record of each node, from the latest discovery, observation and plan."""
         readings = self.discovery, self.observation, self.plan
         if self.discovery and not all(map(is_, readings, self._nodes[0], strict=True)):
             away = self.find_in_maintenance(self.discovery, self.observation)
-            self._nodes = readings, build_records(self.discovery, self.observation, self.plan, self.outsiders, away)
+            self._nodes = readings, build_records(self.discovery, self.observation, self.plan, self._outsiders, away)
         return self._nodes[1]
 
     @property
@@ -209,11 +208,10 @@ class RunRecord:
         self._whole_list = discovery if observation.other_applications else None
         discovery, observation = without_other_applications(discovery, observation)
         self.discovery, self.observation, self.plan, self.rules = discovery, observation, plan, rules
-        self.islands = find_islands(observation, plan)
+        self._outsiders = self.find_outsiders(discovery, observation)
         self.events.booting = self._find_booting(discovery, observation)
-        self.events.record_observation(discovery.names, observation, plan, self.islands)
+        self.events.record_observation(discovery.names, observation, plan, self.nodes.islands)
         self.sightings[1:] = [Sighting(discovery, observation, plan)]
-        self.outsiders = self.find_outsiders(discovery, observation)
         if self.nodes_before is None:
             self.nodes_before = self.nodes
         if self.verdict_before is None:
@@ -361,12 +359,6 @@ class RunRecord:
     @property
     def plan_without_impossible_connects(self) -> Plan | None:
         return without_impossible_connects(self.plan, self.observation) if self.plan else None
-
-    def has_unreachable_desired_node(self, state: str) -> bool:
-        """Return True if any listed node with the given state, such as ready, is unreachable."""
-        nodes = self.discovery.nodes if self.discovery else ()
-        unreachable = self.observation.unreachable.keys() - self.observation.yet_to_respond
-        return any(node.name in unreachable for node in nodes if node.state == state)
 
     def abort_for_unreachable_nodes(self, summary: str) -> NoReturn:
         """End the run with an error that says why each node could not be queried."""

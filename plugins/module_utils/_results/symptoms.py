@@ -63,7 +63,7 @@ class Examination:
         self._discovery, self._observation, self._plan = seen = record.sightings[-1]
         self._steps = {one.node: one for one in reversed(self._plan.actions) if one.kind != KEEP}
         self._terminating = find_terminating(seen)
-        self._outsiders = record.outsiders
+        self._outsiders = {name: one.outsider for name, one in record.nodes.items() if one.outsider}
         excuses = (*_EXCUSES, Reason.MAINTENANCE) if in_maintenance else _EXCUSES
         waiting = (name for name, one in self._steps.items() if one.is_draining or one.reason in excuses)
         self._excused = frozenset(in_maintenance).union(name for name in waiting if not self._is_listed_member(name))
@@ -105,10 +105,9 @@ class Examination:
                 limit = CHANGE_LIMIT if entry.name in self._terminating else USUAL_LIMIT
                 word = "down" if self._record.nodes[entry.name].state == NodeState.DOWN else "not working"
                 yield entry.name, Symptom(f"the voting member {entry.name} is {word}. {_SEE_STATUS}", limit, "voter")
-        members = frozenset(table.by_name if table else next(iter(self._record.islands), ()))
-        for step in self._plan.actions_of_kind(KEEP):
-            if step.reason == Reason.NOT_READY and (step.node not in members or step.node in self._outsiders):
-                yield step.node, _build_symptom(step.node, Finding(step.detail, step.reason), START_LIMIT)
+        for name, record in self._record.nodes.items():
+            if record.step and record.step.reason == Reason.NOT_READY and (record.outsider or not record.member):
+                yield name, _build_symptom(name, Finding(record.step.detail, Reason.NOT_READY), START_LIMIT)
         attempts = (one for one in (self._record.findings if self._steps else ()) if isinstance(one.code, Code))
         failed = {node: one for one in attempts if one.action for node in one.nodes}
         for name, step in self._steps.items():

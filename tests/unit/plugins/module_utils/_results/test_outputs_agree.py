@@ -146,6 +146,7 @@ def check_mesh(seed, place, _monkeypatch):
     if mesh.source == "failed":
         assert result["verdict"] == "discovery_failed"
         assert all(one["listed"] is None and one["state"] != "down" and not one["action"] for one in nodes.values())
+        assert {name for name, one in nodes.items() if one["state"] == "member"} <= set().union(*result["islands"])
         return
     expected = {name: STATE_OF_FATE[fate] for name, fate in mesh.fates.items()}
     expected |= dict.fromkeys(after - before, "member") | dict.fromkeys(before - after, "removed")

@@ -184,7 +184,7 @@ def test_loop_prints_the_departure_of_a_restarted_node_before_its_join() -> None
     history, discovery = LoopHistory("chat", False, emitted.append), discovered(1, 2, 3)
     record = history.start_next_run()
     for observation in (mesh((1, 2), (3,)), mesh((1, 2, 3))):
-        if len(record.islands) > 1:
+        if len(record.nodes.islands) > 1:
             record.stored_events += [
                 {"event": event, "node": name(number), "id": event, "reason": ""}
                 for event, number in (("member_joined", 2), ("member_left", 3))
