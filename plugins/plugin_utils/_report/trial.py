@@ -76,7 +76,7 @@ def explain_stateless_refusals(results: Sequence[TopologyResult]) -> None:
     """
     detail = "the trial stores no state, so only the scheduled runs can decide on this removal"
     for one in results:
-        one.findings = [found for found in one.findings if found.code not in SCHEDULE_CODES]
+        one.findings = [found for found in one.findings if found.code not in (*SCHEDULE_CODES, Reason.NO_MEMORY)]
         one.refused = [row._replace(detail=detail) if row.reason == Reason.NO_MEMORY else row for row in one.refused]
 
 

@@ -5,10 +5,13 @@
 
 import asyncio
 import os
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import SCHEDULE_VARIABLE
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Finding
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.findings import finding_to_result
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directories.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.vault import describe_missing_password
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import healing_lines, removal_lines
@@ -52,7 +55,9 @@ def test_trial_does_not_advise_a_state_directory() -> None:
         {"action": "prune", "node": NAMES[1], "reason": "prune_live", "detail": "the member is still running"},
     ]
     causes = [{**one, "nodes": [one["node"]]} for one in refused]
-    results = [parse_result("chat", result([NAMES], refused=refused, refusal_causes=causes))]
+    finding = replace(Finding.from_template("planner.no_memory"), nodes=(NAMES[0],), action="prune")
+    keys = {"refused": refused, "refusal_causes": causes, "findings": [finding_to_result(finding)]}
+    results = [parse_result("chat", result([NAMES], **keys))]
     explain_stateless_refusals(results)
     text = " ".join(line.text for line in format_report_table(results))
     assert "the trial stores no state" in text
