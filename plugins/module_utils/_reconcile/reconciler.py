@@ -230,7 +230,7 @@ class Reconciler:
         self.record.extras.state_summary = self._state.build_state_summary(
             self.record.whole_list, self.record.observation
         )
-        self.record.extras.node_times = self._state.run_log.read_node_times()
+        self.record.extras.node_times = self._state.run_log.read_node_times(self.record.nodes)
         about_state = self._state.pop_findings()
         self.state_problems = [one.reason for one in about_state]
         ignored = findings_with_code(Code.OPTION_IGNORED, *self._topology.warnings)

@@ -8,6 +8,7 @@ The log has one JSON line for each change or failure. A change by a run has the 
 
 import json
 import os
+import re
 import socket
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from typing import Any, cast
@@ -31,6 +32,7 @@ _CHANGE_EVENTS = ("joined", "rejoined", "added", *_REMOVAL_EVENTS)
 """The events that are changes, as opposed to failures and refusals."""
 _JOINS = ("joined", "rejoined", JOINED, RECOVERED)
 _MOVES = (*_JOINS, *_REMOVAL_EVENTS, LEFT, FAILED)
+_NODE = re.compile(rb'"node": ?("[^"]*")')
 
 
 class RunLog:
@@ -66,10 +68,20 @@ class RunLog:
         newest = _without_early_sightings(sorted(events, key=lambda one: str(one["time"])))[-_MAX_EVENTS:]
         return cast(list[PastEvent], [{key: one.get(key) for key in PastEvent.__annotations__} for one in newest])
 
-    def read_node_times(self) -> NodeTimes:
-        """Return when each node last joined or failed. A running timer of trouble overrides the log."""
-        last = {str(one["node"]): one for one in self._read_changes() if one.get("event") in _MOVES and one.get("node")}
-        times = {name: (one["event"], str(one.get("time") or one["at"])) for name, one in last.items()}
+    def read_node_times(self, names: Iterable[str]) -> NodeTimes:
+        """Return when each of these nodes last joined or failed. A running timer of trouble overrides the log.
+
+        Every run and every round of a loop calls this, so only the newest lines of these nodes are parsed.
+        """
+        wanted, times = {json.dumps(name).encode() for name in names}, {}
+
+        def is_wanted(line: bytes) -> bool:
+            return bool((found := _NODE.search(line)) and found[1] in wanted)
+
+        for one in self._parse(filter(is_wanted, reversed(self._read_lines()))):
+            if one.get("event") in _MOVES and one.get("node"):
+                times[str(one["node"])] = one["event"], str(one.get("time") or one["at"])
+                wanted.discard(json.dumps(one["node"]).encode())
         timers = {name: iso_time(one.since) for name, one in self._store.state.troubles.timers.items()}
         return NodeTimes(
             {name: time for name, (event, time) in times.items() if event in _JOINS and name not in timers},
@@ -100,9 +112,14 @@ class RunLog:
         }
 
     def _read_changes(self) -> Iterator[Mapping[str, Any]]:
-        backend = self._store.backend
+        return self._parse(self._read_lines())
+
+    def _read_lines(self) -> list[bytes]:
+        return self._store.backend.read_history().splitlines() if self._store.backend else []
+
+    def _parse(self, lines: Iterable[bytes]) -> Iterator[Mapping[str, Any]]:
         oldest = iso_time(self._store.clock().wall - _RETENTION_DAYS * 86400)
-        for line in backend.read_history().splitlines() if backend else ():
+        for line in lines:
             try:
                 change = json.loads(line)
             except ValueError, RecursionError:
