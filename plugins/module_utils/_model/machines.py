@@ -12,6 +12,7 @@ from .endpoints import try_parse_endpoint
 from .names import has_port
 from .nodes import ADDRESSES, Node
 from .observation import Observation
+from .results import NodeIdentity
 
 _MACHINE_ATTRIBUTES = ("host", "k8s_node", "host_uuid")
 
@@ -36,6 +37,14 @@ class Identity(NamedTuple):
     def hosts(self) -> tuple[str, ...]:
         """The host names and addresses that lead to the member's machine."""
         return tuple(dict.fromkeys((self.address, *self.advertised)))
+
+    def to_result(self) -> NodeIdentity:
+        return {"names": list(self.names), "hosts": list(self.hosts)}
+
+    @classmethod
+    def from_result(cls, entry: NodeIdentity, machine: str = "", has_address: bool = True) -> Identity:
+        address, *advertised = entry["hosts"]
+        return cls(address, tuple(entry["names"]), tuple(advertised), machine, has_address)
 
 
 type Keys = Callable[[Identity], Set[str]]

@@ -316,20 +316,27 @@ class StopReason(TypedDict):
     detail: str
 
 
-class OkToStop(TypedDict):
+class NodeIdentity(TypedDict):
+    """What identifies a node's machine.
+
+    ``names``: all names and addresses of the node.
+    ``hosts``: the host at which the node is queried, and then the other hosts at which its peers reach it.
+    """
+
+    names: list[str]
+    hosts: list[str]
+
+
+class OkToStop(NodeIdentity):
     """Whether one member may be stopped: an entry of the result key ``ok_to_stop``.
 
     ``maintenance_until``: when the member's maintenance expires, if it is in maintenance.
-    ``names``: all names and addresses of the member.
-    ``hosts``: the host at which the member is queried, and then the other hosts at which its peers reach it.
     """
 
     ok: bool
     reasons: list[StopReason]
     warnings: list[str]
     maintenance_until: str | None
-    names: list[str]
-    hosts: list[str]
 
 
 class SourceResult(TypedDict):
@@ -349,13 +356,6 @@ class InfoResult(CommonModuleResultKeys):
     history: Sequence[PastEvent]
     changing: str | None
     ok_to_stop: Mapping[str, OkToStop]
-
-
-class NodeIdentity(TypedDict):
-    """The names and hosts of a node, as in ``OkToStop``."""
-
-    names: list[str]
-    hosts: list[str]
 
 
 class Identities(TypedDict):

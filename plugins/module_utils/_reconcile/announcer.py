@@ -232,5 +232,4 @@ def _find_main_cause(checkup: Checkup, planned: _Planned) -> str:
 
 def _identify(node: str, record: RunRecord) -> NodeIdentity:
     discovery, observation, _plan = record.sightings[-1]
-    identity = identify_members([node], discovery.nodes, observation)[node]
-    return {"names": list(identity.names), "hosts": list(identity.hosts)}
+    return identify_members([node], discovery.nodes, observation)[node].to_result()

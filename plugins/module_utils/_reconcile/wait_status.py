@@ -77,8 +77,7 @@ class WaitReporter:
         is_final_list = discovery.status == COMPLETE and not may_lag
         nodes: dict[str, AwaitedNode] = {
             name: {
-                "names": list(one.names),
-                "hosts": list(one.hosts),
+                **one.to_result(),
                 "has_address": one.has_address,
                 "cause": causes.get(name, ""),
                 "is_listed": name in listed,

@@ -7,30 +7,21 @@ import re
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import cast
 
 from .._model.findings import NO_ANSWER_CODES, Code
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason, Verdict
-from .._model.results import (
-    Identities,
-    MembershipResult,
-    NodePairResult,
-    NodeResult,
-    RunEvent,
-    Step,
-    StoredEvent,
-    TimedEvent,
-)
+from .._model.results import MembershipResult, RunEvent, StoredEvent, TimedEvent
 from .._model.roster import LEFT
 from .counts import count_nodes
 from .events import LASTING_EVENTS, Emit, add_timestamp, build_event
 from .findings import describe_finding, findings_to_warn_of
-from .identities import merge_identities
 from .module_results import membership_result
-from .node_results import merge_nodes
 from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
+from .totals import add_results
 
 _REPEAT_INTERVAL = 3600.0
 """Seconds after which a flapping refusal is emitted again."""
@@ -65,13 +56,7 @@ class LoopHistory:
         self._topology = topology
         self._full = full
         self._emit = emit
-        self._diff_before: str | None = None
-        self._connected: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
-        self._pruned: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
-        self._nodes: list[NodeResult] = []
-        self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
-        self._identities: Identities = {"added": {}, "removed": {}}
         self._outstanding: frozenset[_Key] = frozenset()
         self._emitted_in_run: set[tuple[str, str | None]] = set()
         self._presence = NodeReachabilityTracker()
@@ -83,10 +68,7 @@ class LoopHistory:
         self._pause: str | None = None
         self._counts = {CONNECT: 0, PRUNE: 0}
         self._last_wait = ""
-        self._rounds = 0
-        self._has_changed = False
-        self._timings: dict[str, float] = {}
-        self._last: MembershipResult | None = None
+        self._total: MembershipResult | None = None
         self._last_warnings: Sequence[str] = ()
 
     def start_next_run(self, announce: Callable[[], object] = tuple) -> RunRecord:
@@ -109,34 +91,25 @@ class LoopHistory:
             find_booting=self._presence.find_booting,
         )
         self._emitted_in_run = set()
-        if self._pruned:  # the loop's result lists the prunes of all runs, so it keeps their warnings too
+        if self._counts[PRUNE]:  # the loop's result lists the prunes of all runs, so it keeps their warnings too
             self.record.confirmation_notes = previous.confirmation_notes
         return self.record
 
     def record_run_end(self, problem: str | None, state_problems: Sequence[str] = ()) -> MembershipResult:
         """Add the finished run to the history, and return its result. ``problem`` is why the run was aborted."""
         done = membership_result(self.record)
-        # A run that was interrupted before its first discovery must not replace the previous result.
-        if self.record.discovery or not self._last:
-            self._last, self._last_warnings = done, self.record.warnings
-        self._has_changed |= done["changed"]
-        self._rounds += done["rounds"]
-        for phase, seconds in done["timings"].items():
-            self._timings[phase] = round(self._timings.get(phase, 0.0) + seconds, 3)
-        if self._diff_before is None and done["views"]:
-            self._diff_before = done["diff"]["before"]
-        self._connected.extend(done["connected"])
-        self._pruned.extend(done["pruned"])
-        self._steps.extend(done["steps"])
-        if self._last is done:
-            self._nodes = merge_nodes(self._nodes, done["nodes"], self._pruned)
+        earlier = {**self._total, "events": self._events} if self._total else {}
+        if self.record.discovery or not earlier:
+            total, self._last_warnings = add_results(earlier, done), self.record.warnings
+        else:  # a run that was interrupted before its first discovery must not replace the previous result
+            total = earlier | add_results(earlier, {"rounds": done["rounds"], "timings": done["timings"]})
+        self._total = cast(MembershipResult, total)
         self._counts[CONNECT] += len(done["connected"])
         self._counts[PRUNE] += len(done["pruned"])
         self._emit_changes()
         self._emit_new_events(
             [event for event in done["events"] if event["event"] not in _CHANGES and "id" not in event]
         )
-        self._identities = merge_identities(self._identities, done["identities"], self._events)
         self._emit_warnings(done)
         self._emit_advice(done, state_problems)
         self._emit_state_problems(state_problems)
@@ -156,7 +129,7 @@ class LoopHistory:
     @property
     def status_text(self) -> str:
         """The verdict and the number of connected nodes, in a few words."""
-        last = self._last or membership_result(self.record)
+        last = self._total or membership_result(self.record)
         if not last["verdict"]:
             return "no verdict yet"
         connected, expected = count_nodes(last["nodes"])
@@ -166,30 +139,17 @@ class LoopHistory:
     @property
     def change_totals_text(self) -> str:
         """A short summary of the changes made since the loop started."""
-        return f"connected {self._counts[CONNECT]}, pruned {self._counts[PRUNE]} in {self._rounds} rounds"
+        rounds = self._total["rounds"] if self._total else 0
+        return f"connected {self._counts[CONNECT]}, pruned {self._counts[PRUNE]} in {rounds} rounds"
 
     def build_module_result(self) -> MembershipResult:
         """The result of ``membership``, with a ``time`` in each event."""
-        last = self._last or membership_result(self.record)
-        connected, pruned = list(self._connected), list(self._pruned)
-        return {
-            **last,
-            "changed": self._has_changed,
-            "nodes": self._nodes,
-            "connected": connected,
-            "pruned": pruned,
-            "steps": list(self._steps),
-            "events": list(self._events),
-            "identities": self._identities,
-            "rounds": self._rounds,
-            "timings": self._timings,
-            "diff": {**last["diff"], "before": self._diff_before or last["diff"]["before"]},
-        }
+        return {**(self._total or membership_result(self.record)), "events": list(self._events)}
 
     @property
     def warnings(self) -> Sequence[str]:
         """The warnings to return with the module's result."""
-        return self._last_warnings if self._last else self.record.warnings
+        return self._last_warnings if self._total else self.record.warnings
 
     def _emit_wait(self, text: str) -> None:
         if text != self._last_wait:

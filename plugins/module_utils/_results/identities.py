@@ -25,19 +25,9 @@ def identify_changed_nodes(
     added.update(entry.name for entry in entries if entry.state == UNSTARTED)
     found = identify_members(added.union(observation.members), nodes, observation) if added else {}
     return {
-        "added": {name: {"names": list(found[name].names), "hosts": list(found[name].hosts)} for name in sorted(added)},
+        "added": {name: found[name].to_result() for name in sorted(added)},
         "removed": {name: identify_removed_member(name, before) for name, before in pruned_in.items()},
     }
-
-
-def merge_identities(earlier: Identities, later: Identities, events: Iterable[RunEvent]) -> Identities:
-    """Return the identities of a loop's last run, and those of earlier runs that one of the events still needs."""
-    needed = {event["node"] for event in events}
-
-    def merge(old: Mapping[str, NodeIdentity], new: Mapping[str, NodeIdentity]) -> dict[str, NodeIdentity]:
-        return {**{name: one for name, one in old.items() if name in needed}, **new}
-
-    return {"added": merge(earlier["added"], later["added"]), "removed": merge(earlier["removed"], later["removed"])}
 
 
 def identify_removed_member(name: str, observation: Observation) -> NodeIdentity:

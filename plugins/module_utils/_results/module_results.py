@@ -184,8 +184,7 @@ def ok_to_stop_to_result(decision: StopDecision, maintenance_until: str | None, 
         "reasons": [{"reason": one.code.value, "detail": one.cause} for one in decision.obstacles],
         "warnings": list(decision.warnings),
         "maintenance_until": maintenance_until,
-        "names": list(identity.names),
-        "hosts": list(identity.hosts),
+        **identity.to_result(),
     }
 
 

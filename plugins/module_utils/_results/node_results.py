@@ -4,14 +4,14 @@
 """Turns the records of the nodes into the result key ``nodes``, and into the text that ``--diff`` compares."""
 
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
 from .._model.findings import Code, Finding
 from .._model.nodes import node_host
 from .._model.plan import CONNECT, PRUNE, REFUSE
 from .._model.reasons import GOOD_STATES, NodeState
-from .._model.results import NodePairResult, NodeProblem, NodeResult
+from .._model.results import NodeProblem, NodeResult
 from .findings import finding_to_result, findings_to_result, offer_removals
 from .nodes import NodeRecord
 from .record import RunRecord
@@ -73,18 +73,6 @@ def _find_start_of_state(node: NodeRecord, record: RunRecord) -> str | None:
     if node.state in GOOD_STATES:
         return times.joined.get(node.name)
     return None if node.state in (NodeState.LEAVING, NodeState.UNKNOWN) else times.lost.get(node.name)
-
-
-def merge_nodes(
-    earlier: Iterable[NodeResult], later: Iterable[NodeResult], pruned: Iterable[NodePairResult]
-) -> list[NodeResult]:
-    """Return the later run's nodes with the actions of both runs, and the removed nodes that ``pruned`` still has."""
-    old, names = {one["name"]: one for one in earlier if one["action"]}, {one["node"] for one in pruned}
-    merged = {name: one for name, one in old.items() if one["state"] == NodeState.REMOVED and name in names}
-    for one in later:
-        action = one["action"] or old.get(one["name"], one)["action"]
-        merged[one["name"]] = {**one, "action": action}
-    return [merged[name] for name in sorted(merged)]
 
 
 def format_states(records: Mapping[str, NodeRecord], predicted: Mapping[str, str] | None = None) -> str:

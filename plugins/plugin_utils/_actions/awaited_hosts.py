@@ -128,7 +128,7 @@ class AwaitedHosts:
 
 
 def _identify(node: AwaitedNode) -> Identity:
-    return Identity(node["hosts"][0], tuple(node["names"]), tuple(node["hosts"][1:]), "", node["has_address"])
+    return Identity.from_result(node, has_address=node["has_address"])
 
 
 def _is_controller(host: str, names: list[str]) -> bool:

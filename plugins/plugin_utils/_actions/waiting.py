@@ -24,9 +24,8 @@ from ...module_utils._model.nodes import FAILED
 from ...module_utils._model.results import AwaitedNode, WaitStatus
 from ...module_utils._reconcile.runs import match_fail_on
 from ...module_utils._reconcile.wait_status import REPEATED, WAIT_STATUS, parse_wait_timeout
-from ...module_utils._results.identities import merge_identities
-from ...module_utils._results.node_results import merge_nodes
-from ...module_utils._results.record import MAX_ENTRIES
+from ...module_utils._results.events import LASTING_EVENTS
+from ...module_utils._results.totals import add_results
 from .._runner.event_tail import print_to_stderr
 from .._runner.interruption import is_interrupted
 from .awaited_hosts import AwaitedHosts, Outstanding
@@ -42,8 +41,6 @@ _LAST = "0"
 _GRACE_DURING_PAUSE = 30.0
 """Seconds in which a node that responds may join by itself, if a pause outlasts the wait."""
 _LATER_HOSTS = "wait_timeout is over, and the play continues only because its later hosts may be the nodes"
-_PASSING_EVENTS = ("connect_failed", "connect_refused", "prune_refused")
-"""The events that describe the end of one run, and that the next run repeats if they still apply."""
 _LASTING_CODES = (Code.LOSS_ACCEPTED, Code.NODE_REJOINED, Code.OPTION_IGNORED, Code.STATE_RESET, Code.EVENTS_DROPPED)
 """The findings that stay true although later runs do not repeat them."""
 
@@ -225,24 +222,17 @@ def _arguments_of_next_run(arguments: Mapping[str, Any], result: Result) -> dict
 
 
 def _add_results(earlier: Result, later: Result) -> Result:
-    """Return the later result, with the changes of both."""
+    """Return the later result, with the changes of both. Earlier failures and refusals are dropped."""
     if not earlier:
         return later
-    total = {**later, "changed": bool(earlier["changed"] or later.get("changed"))}
-    lasting = {
+    made = {
         **earlier,
-        "events": [one for one in earlier["events"] if one["event"] not in _PASSING_EVENTS],
+        "events": [one for one in earlier["events"] if one["event"] not in LASTING_EVENTS],
         "steps": [one for one in earlier["steps"] if one["state"] != "failed"],
     }
-    for key in ("connected", "pruned", "steps", "events"):
-        total[key] = [*lasting[key], *later.get(key, ())][-MAX_ENTRIES:]
-    total["nodes"] = merge_nodes(earlier["nodes"], later.get("nodes") or earlier["nodes"], total["pruned"])
+    # A run whose discovery fails has no nodes, and their hosts must still get the earlier changes.
+    total = add_results(made, {**later, "nodes": later.get("nodes") or earlier["nodes"]})
     total["unknown_names"] = earlier["unknown_names"] or later.get("unknown_names", [])
-    total["rounds"] = earlier["rounds"] + later.get("rounds", 0)
-    diff = later.get("diff") or earlier["diff"]
-    total["diff"] = {**diff, "before": earlier["diff"]["before"] or diff["before"]}
-    identities = later.get("identities") or earlier["identities"]
-    total["identities"] = merge_identities(earlier["identities"], identities, total["events"])
     kept = [one for one in earlier["findings"] if one["code"] in _LASTING_CODES]
     if new := [one for one in kept if one not in later.get("findings", ())]:
         total["findings"] = [*new, *later.get("findings", ())]

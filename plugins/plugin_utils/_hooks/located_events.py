@@ -104,8 +104,7 @@ def _identify_node(event: Event, identities: Identities | None) -> Identity | No
         return None
     known = (identities["removed"] if event["event"] == "left" else identities["added"]) if identities else {}
     host = event["node"].rpartition("@")[2]
-    one = known.get(event["node"]) or {"hosts": [host], "names": [event["node"]]}
-    return Identity(one["hosts"][0], tuple(one["names"]), tuple(one["hosts"][1:]))
+    return Identity.from_result(known.get(event["node"]) or {"hosts": [host], "names": [event["node"]]})
 
 
 def _match_hosts(

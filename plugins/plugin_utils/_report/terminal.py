@@ -27,7 +27,6 @@ from .files import ReportFile
 from .footer import describe_resume, healing_lines, removal_lines, resume_lines, state_lines
 from .history import history_lines
 from .lines import TableLine, wrap_text
-from .node_explanation import node_explanations, omitted_from_explanation
 from .summary import describe_nodes
 from .table import diagram_lines, format_report_table
 from .topology_result import TopologyResult
@@ -41,6 +40,7 @@ from .trial import (
 )
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import absolute_path, write_files
+lazy from .node_explanation import node_explanations, omitted_from_explanation
 
 _COLOURS = {BAD: "COLOR_ERROR", WARN: "COLOR_WARN", NOTICE: "COLOR_CHANGED", GOOD: "COLOR_OK"}
 _WIDTH_WITHOUT_TERMINAL = 79

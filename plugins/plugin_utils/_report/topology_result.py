@@ -218,12 +218,6 @@ class TopologyResult:
         """All nodes, ordered so that connected nodes are adjacent. The status page numbers them in this order."""
         return (*(name for island in self.islands for name in island), *self.unresponsive_nodes_without_links)
 
-    @cached_property
-    def missing_peers(self) -> Mapping[str, frozenset[str]]:
-        """Map each desired node that responded to the other desired nodes that it is not connected to, if any."""
-        pairs = ((name, self.desired - self.views[name] - {name}) for name in self.desired if name in self.views)
-        return {name: lacks for name, lacks in pairs if lacks}
-
     def link_state(self, one: str, other: str) -> str:
         """Return the state of the link between two nodes, judging only by the nodes that responded.
 
@@ -237,21 +231,13 @@ class TopologyResult:
             return BOTH
         return ONE_END if any(listed) else NONE
 
-    def iter_missing_links(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
-        """Yield each pair of desired nodes in which a responding node reports no link to the other.
-
-        :param among: the nodes to consider; by default, all desired nodes.
-        """
-        counted = self.desired if among is None else self.desired.intersection(among)
-        for one in counted & self.missing_peers.keys():
-            for other in self.missing_peers[one] & counted:
-                if one < other or one not in self.missing_peers.get(other, ()):
-                    yield one, other
-
-    @cached_property
+    @property
     def missing_links(self) -> int | None:
-        """The number of missing links; None if it is unknown which nodes are desired, or no member answered."""
-        return sum(1 for _link in self.iter_missing_links()) if self.views and self.has_desired_nodes else None
+        """The number of pairs of desired nodes in which a responding node reports no link to the other, if known."""
+        if not (self.views and self.has_desired_nodes):
+            return None
+        lacking = {name: self.desired - self.views[name] - {name} for name in self.desired & self.views.keys()}
+        return sum(one < other or one not in lacking.get(other, ()) for one in lacking for other in lacking[one])
 
     @cached_property
     def undesired_members(self) -> frozenset[str]:

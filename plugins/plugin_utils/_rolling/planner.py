@@ -43,10 +43,8 @@ class RollingPlanner:
         self._nodes = {node["name"]: node for node in nodes}
         self._hosts, self._named = hosts, named or {}
         self._identities = {
-            name: Identity(
-                member["hosts"][0],
-                tuple(member["names"]),
-                tuple(member["hosts"][1:]),
+            name: Identity.from_result(
+                member,
                 machine_in_source(self._nodes.get(name, {}).get("attributes") or {}),
                 has_address=name in self._nodes or {*member["hosts"], *member["names"]} != {name},
             )

@@ -153,3 +153,4 @@ def test_healthy_mesh_loads_no_code_for_repairs_tables_or_other_back_ends() -> N
 def test_playbooks_and_filters_load_no_code_for_schedules_loops_or_hooks() -> None:
     loaded = _modules_loaded_by("action.playbook_step", "filter.role_value", "filter.membership_plan")
     assert _select(loaded, r"\.(_schedule|_monitor|hook_process|loop_supervisor|joins_alone)\b") == set()
+    assert _select(loaded, r"\.(node_explanation)$") == set()

@@ -13,7 +13,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import build_event
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.identities import (
     identify_changed_nodes,
-    merge_identities,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._hooks import located_events as hooks
 
@@ -65,12 +64,6 @@ def test_run_without_an_inventory_names_the_remedy(monkeypatch: pytest.MonkeyPat
     monkeypatch.setenv("JOB_ID", "7")
     monkeypatch.setenv("AWX_HOST", "https://awx.test")
     assert "Add your inventory to schedule_awx_inventories" in begin(monkeypatch, {}, "joined")[1]
-
-
-def test_loop_keeps_the_identities_that_its_events_need() -> None:
-    earlier, later = {"added": {"a": NEW, "b": NEW}, "removed": {}}, {"added": {}, "removed": {"a": OLD}}
-    events = [build_event("joined", "a", "")]
-    assert merge_identities(earlier, later, events) == {"added": {"a": NEW}, "removed": {"a": OLD}}
 
 
 @pytest.mark.parametrize(("address", "other"), [("kv3.east.test", "kv3"), ("kv3", "kv3.west.test")])

@@ -3,13 +3,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The states of nodes in the cases that the seeded test does not reach, and the keys ``since`` and ``action``."""
 
+import json
+from unittest.mock import Mock
+
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.trouble import Outsider
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_results import merge_nodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.nodes import build_records
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.totals import add_results
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.events import run_log
 
 from tests.harness.planner import plan
 from tests.harness.simulation.cluster import Cluster
@@ -80,9 +84,28 @@ def test_result_of_several_runs_keeps_their_actions_and_the_removed_nodes(tmp_pa
     runs = Runs(tmp_path, Cluster([A, C, D], [B]), policy={"prune_live": True, "absent_for": 0})
     first, second = runs.converge([A, B, C]), runs.converge([A, B, C])
     assert not by_name(second, "action")
-    merged = {"nodes": merge_nodes(first["nodes"], second["nodes"], first["pruned"])}
+    merged = add_results(first, second)
     assert by_name(merged, "action") == {B: "connect", D: "prune"}
     assert by_name(merged, "state") == {A: "member", B: "member", C: "member", D: "removed"}
+    assert merged["identities"] == first["identities"] != second["identities"]
+    assert add_results({**first, "events": []}, second)["identities"] == second["identities"]
+    assert (merged["changed"], merged["diff"]["before"]) == (True, first["diff"]["before"])
+    after_failure = add_results(merged, {"failed": True})
+    assert all(after_failure[key] == merged[key] for key in after_failure.keys() - {"failed"})
+
+
+def test_since_parses_only_the_last_lines_of_the_present_nodes(tmp_path, monkeypatch) -> None:
+    runs = Runs(tmp_path, Cluster([A], [B]))
+    runs.converge([A, B])
+    log = runs.open_state().run_log
+    moves = [(node, f"2027-01-15T08:00:{second}Z") for second in range(10, 50) for node in (B, "gone")]
+    line = '{{"at":"{1}","event":"member_joined","node":"{0}"}}\n'.format
+    with next(tmp_path.rglob("changes.jsonl")).open("a") as file:
+        file.writelines(line(*one) for one in moves)
+    parse = Mock(wraps=json.loads)
+    monkeypatch.setattr(run_log, "json", Mock(loads=parse, dumps=json.dumps))
+    assert log.read_node_times([A, B]).joined == {B: "2027-01-15T08:00:49Z"}
+    assert parse.call_count == 1
 
 
 def test_link_to_an_unreachable_member_is_the_action_of_the_node_that_was_apart(tmp_path) -> None:

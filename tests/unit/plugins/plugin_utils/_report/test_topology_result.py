@@ -70,10 +70,7 @@ def test_link_counts_as_missing_if_a_responding_node_does_not_list_its_peer(miss
     )
     marks = {pair: read.link_state(*pair) for pair in combinations(NAMES, 2)}
     assert marks == {(a, b): read.link_state(b, a) for a, b in marks}
-    assert {frozenset(pair) for pair in read.iter_missing_links()} == {
-        frozenset(pair) for pair, mark in marks.items() if mark in ("one", "none")
-    }
-    assert read.missing_links == len(list(read.iter_missing_links()))
+    assert read.missing_links == sum(mark in ("one", "none") for mark in marks.values())
     assert all(marks[pair] == "unknown" for pair in combinations(sorted(silent), 2))
 
 
