@@ -60,8 +60,9 @@ def inspect_cluster(
                 explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
     def build_result() -> ModuleResult:
-        source = source_to_result(topology.source, record.discovery.nodes if record.discovery else ())
-        return ModuleResult({**info_result(record), "source": source, **explanation}, record.warnings)
+        result = info_result(record)
+        source = source_to_result(topology.source, result["nodes"])
+        return ModuleResult({**result, "source": source, **explanation}, record.warnings)
 
     return run_reconciler(topology, record, inspect_and_explain, build_result, state)
 

@@ -8,14 +8,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from .._model.graph import find_connected_groups
 from .._model.member_table import UNSTARTED, MemberTable
 from .._model.names import natural_sorted
-from .._model.observation import Observation, View
+from .._model.observation import Observation
 from .._model.reasons import NodeState
+from .islands import BOTH, NONE, ONE_END, UNKNOWN, find_link_state
 from .nodes import NodeRecord
 
 MAX_MATRIX_SIZE = 40
 """The maximum number of members in a link matrix. A larger mesh is summarised by island."""
 
-_BOTH, _ONE_END, _NONE, _UNKNOWN, _SELF = "●", "◐", "·", "?", " "
+_SYMBOLS = {BOTH: "●", ONE_END: "◐", NONE: "·", UNKNOWN: "?"}
 
 
 def draw_mesh_diagram(topology: str, nodes: Mapping[str, NodeRecord], observation: Observation) -> list[str]:
@@ -62,10 +63,11 @@ def _matrix_lines(
 ) -> Iterator[str]:
     order = [name for group in groups for name in group]
     width = max((len(name) for name in order), default=0)
+    peers = {name: view.connected_peers for name, view in observation.views.items()}
     for group in groups:
         yield ""
         for name in group:
-            marks = " ".join(_link_symbol(name, peer, observation.views) for peer in order)
+            marks = " ".join(" " if one == name else _SYMBOLS[find_link_state(name, one, peers)] for one in order)
             yield f"  {name:<{width}}  {marks}  {_describe_node(name, nodes, observation)}".rstrip()
 
 
@@ -82,17 +84,6 @@ def _summary_lines(
         remark = _describe_node(name, nodes, observation)
         if remark:
             yield f"  {name}  {remark}"
-
-
-def _link_symbol(name: str, peer: str, views: Mapping[str, View]) -> str:
-    if name == peer:
-        return _SELF
-    listed = [other in views[one].connected_peers for one, other in ((name, peer), (peer, name)) if one in views]
-    if not listed:
-        return _UNKNOWN
-    if all(listed):
-        return _BOTH
-    return _ONE_END if any(listed) else _NONE
 
 
 def _describe_node(name: str, nodes: Mapping[str, NodeRecord], observation: Observation) -> str:

@@ -108,9 +108,8 @@ def explain_node(query: str, snapshot: RunSnapshot, resolved: Mapping[str, str])
 
 def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: str | None) -> Iterator[ExplanationLine]:
     observed, plan = snapshot.observation, snapshot.plan
-    node = next((one for one in snapshot.discovery.nodes if one.name == name), None)
-    why = observed.unreachable.get(name)
-    record = snapshot.nodes.get(name)
+    record, why = snapshot.nodes.get(name), observed.unreachable.get(name)
+    node = record.source if record else None
     is_member = record is not None and record.state == NodeState.MEMBER
     state = f" (state: {record.state})" if record and not is_member else ""
     yield _explanation_line("node", f"{name} {_MEMBERSHIP[record.member if record else False]}{state}", is_member)

@@ -6,9 +6,8 @@
 from collections.abc import Sequence
 
 from .._io.text import truncate
-from .._model.nodes import Node
 from .._model.options import Source
-from .._model.results import SourceResult
+from .._model.results import NodeResult, SourceResult
 
 _KINDS = {"dns": "DNS", "dns_srv": "DNS", "static": "static list"}
 _TELLING_OPTIONS = ("context", "namespace", "namespaces", "query", "service", "service_name", "selector", "hosts")
@@ -16,12 +15,11 @@ _TELLING_OPTIONS = ("context", "namespace", "namespaces", "query", "service", "s
 _MAX_LENGTH = 80
 
 
-def source_to_result(source: Source, nodes: Sequence[Node]) -> SourceResult:
-    def by_node(attribute: str) -> dict[str, str]:
-        return {one.name: str(value) for one in nodes if (value := one.attributes.get(attribute))}
-
+def source_to_result(source: Source, nodes: Sequence[NodeResult]) -> SourceResult:
     description = " + ".join(truncate(_describe(one), _MAX_LENGTH) for one in source.parts)
-    return {"description": description, "hosts": by_node("inventory_hostname"), "pods": by_node("pod_name")}
+    hosts = {one["name"]: one["host"] for one in nodes if one["host"]}
+    pods = {one["name"]: one["pod"] for one in nodes if one["pod"]}
+    return {"description": description, "hosts": hosts, "pods": pods}
 
 
 def _describe(source: Source) -> str:

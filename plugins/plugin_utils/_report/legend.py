@@ -8,9 +8,10 @@ from typing import NamedTuple
 
 from markupsafe import Markup
 
+from ...module_utils._results.islands import BOTH, NONE, ONE_END, UNKNOWN
 from . import mesh_drawing as graph
 from .markup import build_element
-from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
+from .topology_result import TopologyResult
 
 _LINK_LABELS = {
     BOTH: "linked",
@@ -47,7 +48,7 @@ def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
     if result.unreachable or result.unresponsive_nodes_without_links:
         yield LegendItem("unreachable", build_element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
     if not graph.can_draw_missing_links(result):
-        yield LegendItem("missing links are not drawn because there are too many; see their count above")
+        yield LegendItem("missing links are not drawn because there are too many")
 
 
 def _matrix_legend() -> Iterator[LegendItem]:

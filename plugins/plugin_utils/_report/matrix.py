@@ -8,9 +8,10 @@ from itertools import groupby
 
 from markupsafe import Markup
 
+from ...module_utils._results.islands import BOTH, NONE, ONE_END, UNKNOWN
 from .markup import build_element
 from .mesh_drawing import graph_alt_text, node_group_css_class
-from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
+from .topology_result import TopologyResult
 
 MAX_NODES = 1000
 _MAX_RUNS = 40_000
@@ -54,9 +55,8 @@ def draw_matrix(result: TopologyResult) -> Markup | None:
 
 def _group_adjacent_cells(result: TopologyResult) -> Iterator[_CellRun]:
     """Yield ``(row, column, length, state)`` for each run of adjacent cells with the same link state."""
-    island_of = {name: place for place, island in enumerate(result.islands) for name in island}
     for row, one in enumerate(result.ordered_nodes):
-        peers = frozenset(result.islands[island_of[one]]) if one in island_of else frozenset()
+        peers = frozenset(result.islands[result.island_numbers[one] - 1] if one in result.island_numbers else ())
         marks = _row_link_states(result, one, peers & result.desired if one in result.desired else frozenset())
         column = 0
         for mark, cells in groupby(marks):
@@ -69,7 +69,7 @@ def _group_adjacent_cells(result: TopologyResult) -> Iterator[_CellRun]:
 def _row_link_states(result: TopologyResult, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
     """Yield the link state for each cell in one node's row of the matrix.
 
-    This duplicates :meth:`TopologyResult.link_state` for speed, since a matrix can have a million cells.
+    This duplicates ``find_link_state`` for speed, since a matrix can have a million cells.
 
     :param expected_peers: the nodes that this node should be linked to. Only their links are shown as missing.
     """
@@ -92,10 +92,7 @@ def _row_link_states(result: TopologyResult, one: str, expected_peers: frozenset
 
 
 def _draw_cells(result: TopologyResult, runs: list[_CellRun], side: float) -> Iterator[Markup]:
-    colours = [
-        node_group_css_class(number) for number, island in enumerate(result.islands, start=1) for _node in island
-    ]
-    colours += [node_group_css_class(0)] * len(result.unresponsive_nodes_without_links)
+    colours = [node_group_css_class(result.island_numbers.get(name, 0)) for name in result.ordered_nodes]
     paths: dict[str, list[str]] = {}
     for row, column, length, mark in runs:
         share, width = _CELL_HEIGHTS[mark], _svg_number(length * side)

@@ -8,9 +8,10 @@ from itertools import combinations
 
 from markupsafe import Markup
 
+from ...module_utils._results.islands import BOTH, NONE, ONE_END, find_link_state
 from .graph_positions import NODE_RADIUS, GraphLayout, Point, lay_out_graph
 from .markup import build_element
-from .topology_result import BOTH, NONE, ONE_END, TopologyResult
+from .topology_result import TopologyResult
 from .words import format_count
 
 MAX_NODES = 40
@@ -100,7 +101,7 @@ def _links_by_state(result: TopologyResult) -> dict[str, list[tuple[str, str]]]:
     pairs: dict[str, list[tuple[str, str]]] = {BOTH: [], ONE_END: [], NONE: []}
     for island in result.islands:
         for one, other in combinations(island, 2):
-            mark = result.link_state(one, other)
+            mark = find_link_state(one, other, result.views)
             if mark != NONE or {one, other} <= result.desired:
                 pairs.setdefault(mark, []).append((one, other))
     return pairs
@@ -130,8 +131,7 @@ def _svg_line_path(one: Point, other: Point) -> str:
 def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> Markup:
     """Draw a node: a disc if the discovery source lists it, a diamond if not, with a dashed outline if unreachable."""
     x, y = _svg_number(point.x), _svg_number(point.y)
-    place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
-    classes = f"node {node_group_css_class(place)}{' dark' if name in result.unreachable or not place else ''}"
+    classes = f"node {node_css_classes(result, name)}"
     if name not in result.undesired_members:
         shape = build_element("circle", cx=x, cy=y, r=_svg_number(NODE_RADIUS), class_=classes)
     else:
@@ -144,6 +144,12 @@ def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> 
         shape,
         build_element("text", number, x=x, y=_svg_number(point.y + 4), class_="number"),
     )
+
+
+def node_css_classes(result: TopologyResult, name: str) -> str:
+    """Return the colour of a node's island, and ``dark`` for a node that did not respond or is in no island."""
+    island = result.island_numbers.get(name, 0)
+    return f"{node_group_css_class(island)}{' dark' if name in result.unreachable or not island else ''}"
 
 
 def node_group_css_class(island: int) -> str:

@@ -38,12 +38,10 @@ class NodeGroup(NamedTuple):
 
 def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
     numbers = {name: number for number, name in enumerate(result.ordered_nodes, start=1)}
-    islands = {name: number for number, island in enumerate(result.islands, start=1) for name in island}
 
     def build_row(name: str) -> NodeRow:
-        island, node = islands.get(name, 0), result.nodes.get(name)
-        stray, dark = name in result.undesired_members, name in result.unreachable or not island
-        classes = f"chip {graph.node_group_css_class(island)}{' stray' if stray else ''}{' dark' if dark else ''}"
+        node = result.nodes.get(name)
+        classes = f"chip {graph.node_css_classes(result, name)}{' stray' if name in result.undesired_members else ''}"
         return NodeRow(numbers[name], name, classes, _remark(node, result) if node else "")
 
     max_expanded = _MAX_EXPANDED if len(result.ordered_nodes) <= graph.MAX_NODES else 0

@@ -23,7 +23,6 @@ from ...module_utils._results.operations import VerbForms, verb_for_action
 from .coercion import coercer
 lazy from ...module_utils._model.messages.renderer import Renderer
 
-BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
 _LIMITS = (Reason.MAX_PRUNE, Reason.MIN_NODES, Reason.PRUNE_OFF)
 UNDER_WAY = "under way"
 """The ``detail`` of a change that has begun and is not finished."""
@@ -189,6 +188,11 @@ class TopologyResult:
         """The groups of connected nodes, the largest first."""
         return sorted((natural_sorted(island) for island in self.data["islands"] if island), key=len, reverse=True)
 
+    @cached_property
+    def island_numbers(self) -> Mapping[str, int]:
+        """The number of each node's island, counted from 1. A node that is in no island is omitted."""
+        return {name: number for number, island in enumerate(self.islands, start=1) for name in island}
+
     def member_name(self, name: str) -> str:
         """Return the name that a node has in its cluster."""
         return self.table.display_names.get(name, name) if self.table else name
@@ -210,26 +214,12 @@ class TopologyResult:
     @cached_property
     def unresponsive_nodes_without_links(self) -> tuple[str, ...]:
         """The nodes that did not respond and that no responding member lists as a peer."""
-        placed = frozenset(name for island in self.islands for name in island)
-        return natural_sorted((self.desired | self.members) - placed)
+        return natural_sorted((self.desired | self.members).difference(self.island_numbers))
 
     @cached_property
     def ordered_nodes(self) -> tuple[str, ...]:
         """All nodes, ordered so that connected nodes are adjacent. The status page numbers them in this order."""
-        return (*(name for island in self.islands for name in island), *self.unresponsive_nodes_without_links)
-
-    def link_state(self, one: str, other: str) -> str:
-        """Return the state of the link between two nodes, judging only by the nodes that responded.
-
-        The state is BOTH if each of them reports the link, ONE_END if they disagree, and NONE if the link is not
-        reported. It is UNKNOWN if neither node responded.
-        """
-        listed = [b in self.views[a] for a, b in ((one, other), (other, one)) if a in self.views]
-        if not listed:
-            return UNKNOWN
-        if all(listed):
-            return BOTH
-        return ONE_END if any(listed) else NONE
+        return (*self.island_numbers, *self.unresponsive_nodes_without_links)
 
     @property
     def missing_links(self) -> int | None:

@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import natural_sorted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import TaskResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_link_state
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import words
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
@@ -68,8 +69,8 @@ def test_link_counts_as_missing_if_a_responding_node_does_not_list_its_peer(miss
     read = parse_result(
         "app", result([NAMES], missing=missing, one_end=one_end, unreachable=dict.fromkeys(silent, "no"))
     )
-    marks = {pair: read.link_state(*pair) for pair in combinations(NAMES, 2)}
-    assert marks == {(a, b): read.link_state(b, a) for a, b in marks}
+    marks = {pair: find_link_state(*pair, read.views) for pair in combinations(NAMES, 2)}
+    assert marks == {(a, b): find_link_state(b, a, read.views) for a, b in marks}
     assert read.missing_links == sum(mark in ("one", "none") for mark in marks.values())
     assert all(marks[pair] == "unknown" for pair in combinations(sorted(silent), 2))
 
