@@ -13,3 +13,6 @@ bugfixes:
     Before, it could fail or use another state.
   - >-
     The refusal ``max_prune`` counts the planned and the recent prunes separately, and advises to wait only if that helps.
+  - >-
+    A printed command has ``PUT_YOUR_VALUE_HERE`` for each of your own ``-e`` values, and fails until you replace it.
+  - Warnings and events call a node whose state is ``down`` down, and not unreachable.

@@ -87,8 +87,7 @@ class ActionModule(ModuleAction):
         others = {*variables["ansible_play_hosts_all"]} - {variables["inventory_hostname"]}
         progress = given.get("progress", describe_progress(self._key, () if self._task.run_once else others))
         if topology and topology.host and isinstance(progress, Mapping):
-            inventories = [*map(str, variables.get("ansible_inventory_sources", ()))]
-            progress = {**progress, "cluster_file": topology.resolve("topology_file"), "inventories": inventories}
+            progress = {**progress, "cluster_file": topology.resolve("topology_file")}
         will_return = split_list_items(nested_strings(given.get("will_return")))
         machines = describe_machines([*hosts, *known.intersection([node, *will_return])], variables, self._templar)
         # The playbook ``rolling`` gives its own machines.

@@ -30,7 +30,7 @@ from ..plugin_utils._report.lines import TableLine, wrap_text
 from ..plugin_utils._report.terminal import print_lines
 from ..plugin_utils._rolling.changes import count_changes, has_changed_since
 from ..plugin_utils._rolling.limit import check_limit
-from ..plugin_utils._rolling.planner import RollingPlanner
+from ..plugin_utils._rolling.planner import SKIPPED_BY_USER, RollingPlanner
 from ..plugin_utils._rolling.report import RollingProgress
 from ..plugin_utils._rolling.tasks import TaskFile
 from ..plugin_utils._runner.exit_report import set_exit_report
@@ -274,7 +274,7 @@ class ActionModule(ActionBase):
                 "restart first. The leader hands over its role and restarts last"
             )
         for name, why in sorted(plan["left_out"].items()):
-            if "rolling_skip" not in why:
+            if why != SKIPPED_BY_USER:
                 self._warn(f"{name} is {why}")
         if unmatched := set(planner.members_without_host()).difference(plan["left_out"]):
             self._warn(

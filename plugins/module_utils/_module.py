@@ -13,7 +13,6 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ._config.argument_errors import describe_argument_errors
 from ._config.argument_spec import top_level_spec
 from ._config.secret_options import find_secret_options, mask_options
-from ._io.awx_advice import adapt_advice
 from ._io.debug_log import capture_log
 from ._io.run_context import BY_HAND, RunContext, read_run_context
 from ._io.secrets import mask
@@ -73,9 +72,9 @@ def execute_command(command: Command, request: CommandRequest) -> CommandResult:
     is_debugged = request.verbosity >= DEBUG_VERBOSITY
     with capture_log(request.topology, request.mask_secrets) if is_debugged else nullcontext() as captured:
         result = _run_catching_errors(command, request)
-    (values, warnings), problem = adapt_advice((result.returned, result.problem), request.context.awx)
+    values, warnings = result.returned
     values = {**values, "debug_log": captured.captured_lines()} if captured else values
-    return CommandResult(ModuleResult(values, warnings), problem, result.traceback)
+    return result._replace(returned=ModuleResult(values, warnings))
 
 
 def _run_catching_errors(command: Command, request: CommandRequest) -> CommandResult:

@@ -317,7 +317,6 @@ def run_module(request: CommandRequest) -> ModuleResult:
         params["expect_restart"],
         bool(params["progress"].get("changed")),
         params["progress"].get("run_ids", {}),
-        params["progress"].get("inventories", ()),
         params["progress"].get("reboot_task", ""),
         params["progress"].get("later", ()),
         params["progress"].get("members_before", ()),

@@ -5,7 +5,6 @@
 
 import asyncio
 import hashlib
-import re
 from collections.abc import Callable
 from contextvars import ContextVar
 from itertools import compress
@@ -68,8 +67,8 @@ class EventRelay:
         events, self._waiting = self._waiting, []
         if not (events and self._replicas):
             return
-        # The details of a cause can differ between pods. A digest keeps secrets out of the state.
-        texts = (f"{one['event']} {one['node']} {re.split('[:(]', one['reason'])[0]}" for one in events)
+        # A cause can differ between pods. A digest keeps names out of the state.
+        texts = (f"{one['event']} {one['node']} {one.get('after', '')}" for one in events)
         keys = [hashlib.sha256(text.encode(errors="replace")).hexdigest()[:12] for text in texts]
         for event in compress(events, self._replicas.claim_reports(keys)):
             self._observer.record_event(event)

@@ -5,6 +5,7 @@
 
 import asyncio
 
+from .._io.commands import describe_variable
 from .._model.errors import PermanentError, RoundAborted
 from .._model.findings import Code, Finding, Refusal, findings_with_code
 from .._model.names import abbreviate_names
@@ -87,7 +88,7 @@ class Beginning:
         request, state = self._session.request, self._session.state
         own = state.pause.describe_cluster(poll.discovery, poll.observation)
         seconds = request.wait_timeout + request.expires_after
-        found = list(find_unaware_schedules(state.pause.cluster, own, state.store, seconds, request.inventories))
+        found = list(find_unaware_schedules(state.pause.cluster, own, state.store, seconds, state.context))
         if found and request.rolling:
             raise RoundAborted(". ".join(dict.fromkeys(f"{one.cause}. {one.remedy}" for one in found)))
         self._session.outcome.findings += [Finding(one.cause, Code.STATE_NOT_SHARED, one.remedy) for one in found]
@@ -98,10 +99,11 @@ class Beginning:
         for names in members.rebooted:
             why = rules.why_members_can_never_stop_together(set(names))
             if why and any(one.code != Reason.MAINTENANCE for one in rules.may_stop(*names).obstacles):
+                skip = describe_variable(self._session.state.context, "rolling_skip", ",".join(names))
                 raise RoundAborted(
                     f"{abbreviate_names(names)} run on one machine, and cannot all stop: {why}. But "
                     f"{request.reboot_task} may reboot that machine, so no member was stopped for it. Restart only the "
-                    f"service, move members to other machines, or leave these out: -e rolling_skip={','.join(names)}"
+                    f"service, move members to other machines, or leave these out: {skip}"
                 )
 
     def _check_later_members(self, poll: ClusterPoll, members: Selection) -> None:
@@ -109,7 +111,8 @@ class Beginning:
         request, why_never = self._session.request, poll.rules.why_member_can_never_stop
         stuck = [] if request.check_mode else list(filter(why_never, request.later))
         if stuck:
-            skip = f". To work on the other members first, add -e rolling_skip={','.join(stuck)}"
+            option = describe_variable(self._session.state.context, "rolling_skip", ",".join(stuck))
+            skip = f". To work on the other members first, add {option}"
             raise RoundAborted(
                 f"the run could not finish, because {stuck[0]} may not stop: {why_never(stuck[0])}"
                 f"{'' if any(map(why_never, members.names)) else skip}"

@@ -8,7 +8,6 @@ import asyncio
 from .._model.findings import Code, Finding, Refusal
 from .._model.plan import CONNECT
 from .._model.reasons import Reason
-from .._rules.base import describe_wait_for_silent_members
 from .._rules.tables.replaceable import ReplaceableMemberRules
 from .._state.transitions.readings import Extras, Stage
 from .ownership import refuse_if_other_play_holds
@@ -136,7 +135,8 @@ async def _return_to_service(session: Session, reconnector: Reconnector, name: s
         return why
     connects = [action for action in actions if action.kind == CONNECT]
     if why and not actions and poll.observation.silent_members:
-        return f"the member's synchronisation {describe_wait_for_silent_members(poll.observation)}"
+        silent = tuple(sorted(poll.observation.silent_members))
+        return Finding.from_template("planner.silent_members", silent=silent).reason
     if not connects:
         return ": ".join([why, *(action.detail for action in actions[:1])]) if why else ""
     session.state.check_lasts_if_required(f"so {name} was not connected")

@@ -129,7 +129,7 @@ class ClusterReader:
         table, records = observation.member_table, self._state.maintenance
         readiness = await self._driver.read_readiness(observation)
         pending = self._state.table.pending_change(self._driver.rules.request_check(observation))
-        described = records.describe_members(table, discovery.nodes)
+        described = records.find_refusals(table, discovery.nodes)
         rules = StopRules(discovery.names, observation, readiness, policy, described, pending)
         return ClusterPoll(discovery, observation, readiness, rules, records.unexpired_records(table, discovery.nodes))
 

@@ -19,7 +19,6 @@ class MaintenanceRequest(NamedTuple):
 
     ``tasks_changed``: whether a task has reported a change since this Ansible run began the maintenance.
     ``run_ids``: each member's process at that time, for a maintenance whose record has expired or cannot be stored.
-    ``inventories``: the play's inventory sources, for the commands in messages.
     ``reboot_task``: a task of ``rolling`` that may reboot a machine, in words. ``later``: the later steps' members.
     ``members_before``: the members before ``rolling`` began, for a maintenance that has no record.
     """
@@ -42,7 +41,6 @@ class MaintenanceRequest(NamedTuple):
     expect_restart: bool = True
     tasks_changed: bool = False
     run_ids: Mapping[str, str | None] = frozendict()
-    inventories: Sequence[str] = ()
     reboot_task: str = ""
     later: Sequence[str] = ()
     members_before: Sequence[str] = ()

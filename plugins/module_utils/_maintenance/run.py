@@ -30,7 +30,7 @@ from .._results.events import Emit
 from .._results.findings import finding_to_result, format_warnings, group_findings
 from .._state.document.clock import iso_time
 from .._state.topology_state import TopologyState
-from .._state.transitions.cluster import describe_mismatch
+from .._state.transitions.cluster import find_mismatch
 from .._state.transitions.readings import Stage
 from .._strategies.registry import discover
 from .begin import Beginning
@@ -102,10 +102,8 @@ class MaintenanceRun:
             if request.is_present:
                 if not request.check_mode:
                     state.recorder.record_observation(poll.discovery, poll.observation, driver.rules, Stage.BEFORE_STOP)
-                if mismatch := describe_mismatch(
-                    state.store.state, self._topology.policy, poll.observation.member_table
-                ):
-                    cause = f"a member that returns empty cannot rejoin, because {mismatch}"
+                if mismatch := find_mismatch(state.store.state, self._topology.policy, poll.observation.member_table):
+                    cause = f"a member that returns empty cannot rejoin, because {mismatch.reason}"
                     outcome.findings.append(Finding(cause, Code.STOP_RISK))
                 await Beginning(session).run(poll, members)
             else:

@@ -17,6 +17,9 @@ lazy from .messages.renderer import PLAIN
 
 type Fact = str | float | bool | tuple[str, ...] | None
 
+TABLE_BLOCKER = frozendict(is_table_blocker=True)
+"""The facts of a member table's blocker. It is a fault and refuses steps, and an output prints its text only once."""
+
 
 class Code(StrEnum):
     """The kind of a finding. ``summary`` is the cause of a finding that gives only evidence."""
@@ -188,6 +191,10 @@ class Finding:
     def from_finding(cls, finding: Finding, **changes: Any) -> Self:
         """Copy a finding into this class, such as ``Failed.from_finding(error.finding)``."""
         return cls(**{**{one.name: getattr(finding, one.name) for one in fields(Finding)}, **changes})
+
+    @property
+    def is_table_blocker(self) -> bool:
+        return "is_table_blocker" in self.facts
 
     @property
     def cause_or_summary(self) -> str:

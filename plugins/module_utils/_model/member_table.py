@@ -9,7 +9,7 @@ from functools import cached_property
 from itertools import accumulate
 from typing import Any, NamedTuple
 
-from .findings import Finding, Refusal
+from .findings import TABLE_BLOCKER, Finding, Refusal
 from .reasons import Reason, Role
 
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
@@ -275,8 +275,8 @@ class MemberTable:
 def first_blocker(partition: str = "", doubt: str = "") -> Refusal | None:
     """Return the blocker for a partition, or else for another reason not to trust the table. Both may be empty."""
     if partition:
-        return Refusal(partition, Reason.PARTITIONED)
-    return Refusal(doubt, Reason.NO_QUORUM) if doubt else None
+        return Refusal(partition, Reason.PARTITIONED, facts=TABLE_BLOCKER)
+    return Refusal(doubt, Reason.NO_QUORUM, facts=TABLE_BLOCKER) if doubt else None
 
 
 def quorum_size(voters: int) -> int:

@@ -28,7 +28,7 @@ class Action(NamedTuple):
     ``is_replaced``: the prune removes a dead member whose node is a member again, so ``max_prune`` does not count it.
     ``is_draining``: the refused prune concerns a running member whose delay is not over, so nothing is wrong yet.
     ``is_scale_down``: a limit refuses that prune, and a generated list has dropped the member. No person has to act.
-    ``finding``: a refusal's ``detail`` as data, if it has evidence that differs between nodes with the same cause.
+    ``finding``: a refusal's ``detail`` as data, if it has a template or facts.
     ``doubted``: the entries of ``policy.accept_loss`` that would lift a refusal.
     """
 
@@ -65,14 +65,14 @@ class Plan:
     """The planner's decisions for one topology.
 
     ``managed``: the listed nodes, and the other members in scope.
-    ``blockers``: messages that describe problems which leave the cluster unhealthy even if no action remains.
+    ``blockers``: the faults that leave the cluster unhealthy even if no action remains.
     ``order``: the function that groups the actions into stages.
     ``broken_links``: the failed connections between nodes that are the cause of a refusal or a blocker.
     """
 
     actions: tuple[Action, ...] = ()
     managed: frozenset[str] = frozenset()
-    blockers: tuple[str, ...] = ()
+    blockers: tuple[Finding, ...] = ()
     order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(default=_no_stages, repr=False, compare=False)
     broken_links: tuple[Finding, ...] = ()
 

@@ -21,10 +21,6 @@ REJOIN_WINDOW = 10 * 60
 Without this limit, members that permanently reject each other would rejoin in every run, breaking other links each
 time.
 """
-ALLOW_NEW_CLUSTER_ONCE = (
-    "set policy.allow_new_cluster for one run: run converge for this topology only, with "
-    """-e '{"converge_policy_override": {"allow_new_cluster": true}}'"""
-)
 
 
 def format_minutes(seconds: int) -> str:
@@ -40,7 +36,7 @@ class AbsenceEvidence:
     ``samples``: a message set if the source returns only some of its nodes, so that an absence proves nothing.
     ``elapsed``: for each unlisted member, the seconds since the first poll that omitted it.
     ``stopped``: for each unlisted member of a table that has run, the seconds that count since it stopped.
-    ``claimed``: maps each node that another topology may list to the explanation for users.
+    ``claimed``: maps each node that another topology may list to its refusal.
     ``claimed_before_edit``: the claimed nodes that only unscheduled versions of this topology list.
     ``known``: maps member IDs to their names in the source.
     ``ran_on``: maps member IDs to the listed nodes on which earlier runs saw these members running.
@@ -56,7 +52,7 @@ class AbsenceEvidence:
     ``cached_for``: the seconds for which a DNS cache may repeat the last answer, which would not count as a poll.
     ``last_poll_age``: the seconds since the last answer that counted as a poll.
     ``omissions``: for each unlisted member, how many polls in a row have omitted it. None unless a cache matters.
-    ``stale``: a message set if each answer of this round may be an expired record from a DNS cache.
+    ``stale``: the refusal if each answer of this round may be an expired record from a DNS cache.
     ``clock``: a function that converts an age in seconds to a Unix time. None if polls are not stored between runs.
     ``interval``: the seconds between the runs of a working schedule that uses the state, or 0.
     ``state_problem``: why the state is unusable, if it is.
@@ -66,7 +62,7 @@ class AbsenceEvidence:
     missing: Mapping[str, float] = frozendict()
     samples: str = ""
     elapsed: Mapping[str, float] = frozendict()
-    claimed: Mapping[str, str] = frozendict()
+    claimed: Mapping[str, Refusal] = frozendict()
     known: Mapping[str, str] = frozendict()
     clock: Callable[[float], float] | None = field(default=None, repr=False, compare=False)
     state_problem: str = ""
@@ -79,7 +75,7 @@ class AbsenceEvidence:
     cached_for: float = 0.0
     last_poll_age: float = 0.0
     omissions: Mapping[str, int] | None = None
-    stale: str = ""
+    stale: Refusal | None = None
     interval: float = 0.0
     once_listed: frozenset[str] = frozenset()
     aliases: Mapping[str, frozenset[str]] = frozendict()

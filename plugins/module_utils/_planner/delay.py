@@ -13,7 +13,6 @@ from .._model.findings import Refusal
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import AbsenceEvidence, Policy
-from .._model.reasons import Reason
 from .absence import MIN_INTERVALS
 from .evidence import MIN_QUERY_GAP
 
@@ -41,7 +40,7 @@ def refuse_until_due(
     has_stopped = not is_running and absence.stopped.get(listed_as, missing) < missing
     missing = absence.stopped[listed_as] if has_stopped else missing
     if absence.stale:
-        return Refusal(absence.stale, Reason.UNCONFIRMED)
+        return absence.stale
     if missing < needed:
         refusal = _refuse_without_timers(missing, needed, absence)
         remaining = needed - missing

@@ -10,6 +10,7 @@ Map, Consul over UDP). A cache may return the same answer twice. Neither case pr
 from collections.abc import Iterable, Sequence
 from operator import attrgetter
 
+from .._model.findings import Refusal
 from .._model.nodes import Discovery, DnsAnswerMetadata
 
 MIN_QUERY_GAP = 1.5
@@ -89,13 +90,9 @@ class CachedDnsAnswerDetector:
     def find_stale_answers(self, answers: Sequence[DnsAnswerMetadata]) -> list[DnsAnswerMetadata]:
         return list(filter(self._may_be_stale, answers))
 
-    def describe_stale_answer(self, one: DnsAnswerMetadata) -> str:
-        return (
-            f"the DNS answer may have expired, so it does not count: the TTL of {one.question} from {one.server} is "
-            f"{one.ttl:.0f} s, but was {self.longest[one.question].ttl:.0f} s within the last day. This clears when "
-            "the cache can renew the record, or within a day if the zone's TTL was lowered. If you know that the "
-            "member should leave, name it in converge_remove"
-        )
+    def refuse_stale_answer(self, one: DnsAnswerMetadata) -> Refusal:
+        facts = {"question": one.question, "server": one.server, "ttl": one.ttl}
+        return Refusal.from_template("planner.unconfirmed.stale", **facts, longest=self.longest[one.question].ttl)
 
 
 def merge_partial_discoveries(discoveries: Sequence[Discovery]) -> Discovery | None:

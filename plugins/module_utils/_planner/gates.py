@@ -6,7 +6,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from .._model.findings import Fact, Refusal
+from .._model.findings import Fact, Finding, Refusal
 from .._model.harm import BrokenPath, HoldStatus, StepKey
 from .._model.plan import CONNECT, PRUNE, Action
 from .._model.policy import REJOIN_WINDOW, format_minutes
@@ -19,11 +19,11 @@ class ChangeBlockers:
     """The conditions that block an otherwise valid change. No field has a default, which would allow the change.
 
     ``paused``: why the topology is paused.
-    ``pending_change``: the description of an earlier change that may still take effect.
+    ``pending_change``: the refusal while an earlier change may still take effect.
     ``recent_connects``: how often each node was connected recently (within REJOIN_WINDOW).
     ``new_cluster``: why the observed cluster must not replace the cluster that earlier runs saw.
-    ``maintenance``: a message for each member in maintenance. Such a member is never pruned.
-    ``table_maintenance``: a message about a member whose maintenance blocks all changes to the member table.
+    ``maintenance``: a refusal for each member in maintenance. Such a member is never pruned.
+    ``table_maintenance``: the refusal for a member whose maintenance blocks all changes to the member table.
     ``out_of_reach``: why this run cannot read the state that other runs share.
     ``is_mesh``: whether a connect only adds a link, which is safe without the stored state.
     ``holds``: the steps that did harm.
@@ -33,11 +33,11 @@ class ChangeBlockers:
     """
 
     paused: str | None
-    pending_change: str | None
+    pending_change: Refusal | None
     recent_connects: Mapping[str, int]
-    new_cluster: str | None
-    maintenance: Mapping[str, str]
-    table_maintenance: str | None
+    new_cluster: Finding | None
+    maintenance: Mapping[str, Refusal]
+    table_maintenance: Refusal | None
     out_of_reach: str | None
     is_mesh: bool
     holds: Sequence[HoldStatus]
@@ -77,11 +77,11 @@ class ChangeBlockers:
         if self.out_of_reach and (action.kind == PRUNE or not self.is_mesh):
             return _refuse(action, Refusal(self.out_of_reach, Reason.NO_MEMORY))
         if self.table_maintenance:
-            return _refuse(action, Refusal(self.table_maintenance, Reason.MAINTENANCE))
+            return _refuse(action, self.table_maintenance)
         if self.new_cluster:
             return _refuse(action, Refusal.from_template("planner.new_cluster"))
         if self.pending_change:
-            return _refuse(action, Refusal(self.pending_change, Reason.UNKNOWN))
+            return _refuse(action, self.pending_change)
         # A disconnected node may just have restarted, so it gets a second attempt, unless that requires a rejoin. After
         # that, some peer is rejecting the node, and each attempt would break the other members' links to it.
         if action.kind == CONNECT and self.recent_connects.get(action.node, 0) >= (1 if action.rejoin else 2):

@@ -6,13 +6,13 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from .._model.findings import Refusal
+from .._model.findings import Code, Finding, Refusal, findings_with_code
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Discovery
 from .._model.observation import Observation, without_other_applications
 from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
-from .._rules.base import Rules, describe_wait_for_silent_members, refuse_connect_for
+from .._rules.base import Rules, refuse_connect_for
 from .candidates import keep, undesired_members
 from .gates import ChangeBlockers
 from .other_membership import compare_member_lists, describe_embedded_database_faults, refuse_harmful_connects
@@ -54,7 +54,7 @@ def plan(
     policy = with_placed_entries(policy, discovery, observation, absence.aliases, absence.known)
     held = (Action(PRUNE, name, Reason.NOT_DESIRED) for status in gates.holds for name in status.hold.nodes)
     kept = _find_held_actions(held, observation, rules, gates)
-    kept.update((name, Refusal(detail, Reason.MAINTENANCE)) for name, detail in gates.maintenance.items())
+    kept.update(gates.maintenance)
     if gates.dispute:
         kept.update(dict.fromkeys(observation.members, Refusal(gates.dispute, Reason.SUPERSEDED)))
     prunes: tuple[Action, ...] = ()
@@ -74,9 +74,13 @@ def plan(
     linked = refuse_harmful_connects(connects, observation, rules)
     blockers = (
         *filter(None, [gates.new_cluster]),
-        *_describe_health_problems(discovery, observation, policy),
-        *describe_embedded_database_faults(observation, rules),
-        *compare_member_lists(discovery, observation, lambda name: is_protected(name, policy)),
+        *_find_faults(observation),
+        *findings_with_code(
+            Code.CLUSTER_FAULT,
+            *_describe_source_problems(discovery, observation, policy),
+            *describe_embedded_database_faults(observation, rules),
+            *compare_member_lists(discovery, observation, lambda name: is_protected(name, policy)),
+        ),
     )
     actions = tuple(
         rules.label_actions_with_operations(map(gates.refuse_action_if_blocked, (*prunes, *linked)), observation)
@@ -141,14 +145,18 @@ def _find_held_actions(
     return {one.node: refusal for one in labelled if (refusal := gates.find_hold(one))}
 
 
-def _describe_health_problems(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
-    table = observation.member_table
-    if table:
-        yield from (one.reason for one in (table.blocker, table.in_progress, *table.faults) if one)
+def _find_faults(observation: Observation) -> Iterator[Finding]:
+    if table := observation.member_table:
+        faults = filter(None, (table.blocker, table.in_progress, *table.faults))
+        yield from (Finding(one.reason, Code.CLUSTER_FAULT, facts=one.facts) for one in faults)
     if observation.silent_members:
-        yield f"the synchronisation of global names and locks {describe_wait_for_silent_members(observation)}"
+        yield Finding.from_template("planner.silent_members", silent=tuple(sorted(observation.silent_members)))
     elif observation.is_synchronising:
-        yield "global names and locks are not yet synchronised over all links. This usually clears within seconds"
+        cause = "global names and locks are not yet synchronised over all links. This usually clears within seconds"
+        yield Finding(cause, Code.CLUSTER_FAULT)
+
+
+def _describe_source_problems(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
     yield from _describe_lack_of_ready_nodes(discovery, policy)
     yield from _describe_unused_address_family(discovery, observation)
     if not discovery.nodes and (observation.members or not policy.allow_empty):

@@ -183,11 +183,11 @@ def _refuse_if_absence_unproven(
     if not policy.scope:
         return _refuse("planner.no_scope", pattern=f"{name.partition('@')[0]}@*" if "@" in name else "web*")
     if discovery.samples or (absence.samples and policy.remove is None):
-        return Refusal(absence.samples or "; ".join(discovery.reasons), Reason.SAMPLES)
+        return Refusal(absence.samples, Reason.SAMPLES) if absence.samples else _refuse("planner.samples")
     if discovery.status != COMPLETE:
         return _refuse("planner.partial")
     if listed_as in absence.claimed and (policy.remove is None or listed_as not in absence.claimed_before_edit):
-        return Refusal(absence.claimed[listed_as], Reason.CLAIMED)
+        return absence.claimed[listed_as]
     if listed_as in absence.of_other_lists and policy.remove is None:
         return _refuse("state.superseded.prune", by=absence.of_other_lists[listed_as])
     if name in absence.never_listed and policy.remove is None and not policy.prune_unauthoritative:
@@ -238,7 +238,7 @@ def _refuse_if_cluster_state_forbids_prune(
     if why_not:
         return Refusal(why_not, Reason.OTHER_MEMBERSHIP)
     if blocker := rules.why_all_removals_are_blocked(observation):
-        return Refusal(blocker.cause, blocker.code)
+        return replace(blocker, doubted=())
     if name in other_names:
         return _refuse("planner.other_name")
     if misspelt := _find_alternate_spelling(observation.member_aliases(name), unmatched):

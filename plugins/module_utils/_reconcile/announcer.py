@@ -177,13 +177,13 @@ class Announcer:
 
         Only those that are new to this loop have an event, or the events would alternate while two loops disagree.
         """
-        earlier, found = self._conditions, {}
+        earlier, found, codes = self._conditions, {}, record.events.refusal_codes
         if not record.observation.peer_lists or record.observation.yet_to_respond:  # the refusals may still apply
             found = dict.fromkeys(self._state.store.state.announced, _UNKNOWN)
         for one in events if record.observation.peer_lists else ():
             if one["event"] in LASTING_EVENTS and one["reason"] not in FLAPPING_REASONS:
                 key = f"{one['event']} {one['node']}"
-                code = "failed" if one["event"] == "connect_failed" else one["reason"].partition(":")[0]
+                code = "failed" if one["event"] == "connect_failed" else codes.get(one["node"], "")
                 found[key] = code, None if earlier.get(key) == code else self._copy_event(one, record, True)
         verdict = record.verdict_unless_transient
         found[VERDICT] = earlier.get(VERDICT, ""), None

@@ -47,7 +47,7 @@ def log_plan(plan: Plan) -> None:
         log.debug(
             "decision: %s (%s)%s", _describe_action(action), action.reason, action.detail and f": {action.detail}"
         )
-    for blocker in plan.blockers:
+    for blocker in (one.reason for one in plan.blockers):
         log.debug("not whole: %s", blocker)
     if not plan.actions:
         log.debug("decision: nothing to do")

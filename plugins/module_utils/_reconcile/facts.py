@@ -16,7 +16,7 @@ from .._planner.gates import ChangeBlockers
 from .._rules.base import Rules
 from .._state.safeguards.maintenance import is_abandoned
 from .._state.topology_state import TopologyState
-from .._state.transitions.cluster import describe_mismatch, with_known_fork
+from .._state.transitions.cluster import find_mismatch, with_known_fork
 from .._state.transitions.nodes import find_once_listed, find_only_generated, find_pods, find_successors
 
 _ABANDONED = "A rolling restart has stopped here. Repair the member, and run rolling again. It stays, because"
@@ -31,7 +31,7 @@ def read_gates(
     broken_paths: Sequence[BrokenPath],
 ) -> ChangeBlockers:
     """Return all conditions that block a change now. A caller that is exempt from one must replace it by name."""
-    maintenance = state.maintenance.describe_members(observation.member_table)
+    maintenance = state.maintenance.find_refusals(observation.member_table)
     (dispute, disputed), withheld = state.replicas.find_disagreement(), state.copies.find_removed(discovery)
     if not rules.is_mesh:
         withheld.update(dict.fromkeys(disputed, Refusal(dispute, Reason.SUPERSEDED)))
@@ -42,9 +42,9 @@ def read_gates(
         paused=state.pause.pause_message(),
         pending_change=state.table.pending_change(rules.request_check(observation)),
         recent_connects=recent_connects,
-        new_cluster=describe_mismatch(state.store.state, state.recorder.run.policy, observation.member_table),
+        new_cluster=find_mismatch(state.store.state, state.recorder.run.policy, observation.member_table),
         maintenance=maintenance,
-        table_maintenance=min(maintenance.values(), default=None) if rules.keeps_table else None,
+        table_maintenance=maintenance[min(maintenance)] if maintenance and rules.keeps_table else None,
         out_of_reach=state.store.problem if state.store.is_out_of_reach else None,
         is_mesh=rules.is_mesh,
         holds=state.holds.statuses(),
@@ -116,8 +116,8 @@ def _with_known_causes(observation: Observation, discovery: Discovery, state: To
             for name, when in removed.items()
         },
         **{
-            name: f"{_ABANDONED if name in abandoned else 'This may be planned, because'} {message}"
-            for name, message in state.maintenance.describe_members(table, discovery.nodes).items()
+            name: f"{_ABANDONED if name in abandoned else 'This may be planned, because'} {refusal.reason}"
+            for name, refusal in state.maintenance.find_refusals(table, discovery.nodes).items()
         },
     }
     noted = {

@@ -8,6 +8,7 @@ from dataclasses import replace
 from itertools import pairwise
 
 from .._io.run_context import RunMode
+from .._model.findings import Refusal
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.plan import Plan
@@ -45,7 +46,7 @@ def _read_facts(job: Job, draft: Draft, rules: Rules, is_final: bool) -> StoredF
     if job.mode is RunMode.INSPECT:  # it makes no second query, and so predicts whether a cache would answer that
         are_independent = all(one.from_source or not one.ttl for one in discovery.answers)
     else:
-        caches, absence = state.recorder.caches, replace(absence, stale=describe_stale_answers(job, discoveries))
+        caches, absence = state.recorder.caches, replace(absence, stale=refuse_if_stale(job, discoveries))
         are_independent = all(caches.are_answers_fresh(new.answers, old.answers) for old, new in pairwise(discoveries))
     if are_independent:  # the round then needs no answer of an earlier run
         absence = replace(absence, omissions=None)
@@ -70,8 +71,8 @@ def make_final_plan(job: Job, draft: Draft) -> Draft:
     return final._replace(plan=planned)
 
 
-def describe_stale_answers(job: Job, discoveries: Sequence[Discovery]) -> str:
-    """Return why these discoveries may all come from expired DNS records, or nothing."""
+def refuse_if_stale(job: Job, discoveries: Sequence[Discovery]) -> Refusal | None:
+    """Return a refusal if these discoveries may all come from expired DNS records."""
     caches = job.state.recorder.caches
     stale = [caches.find_stale_answers(one.answers) for one in discoveries]
-    return caches.describe_stale_answer(stale[-1][0]) if all(stale) else ""
+    return caches.refuse_stale_answer(stale[-1][0]) if all(stale) else None

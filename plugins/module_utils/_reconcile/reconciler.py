@@ -215,7 +215,7 @@ class Reconciler:
         readiness = await self.driver.read_readiness(observation)
         policy, table = self._topology.policy.with_resolved_scope(discovery), observation.member_table
         pending = self._state.table.pending_change(self.driver.rules.request_check(observation))
-        described = records.describe_members(table, discovery.nodes)
+        described = records.find_refusals(table, discovery.nodes)
         rules = StopRules(discovery.names, observation, readiness, policy, described, pending)
         expiries = {
             name: iso_time(one.until) for name, one in records.unexpired_records(table, discovery.nodes).items()

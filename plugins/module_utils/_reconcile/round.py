@@ -31,7 +31,7 @@ from .facts import with_stored_facts
 from .job import Draft, Job, WorkLeft
 from .named_members import NamedMembers
 from .observe import observe, settle, store_observation
-from .planning import describe_stale_answers, make_final_plan, make_plan
+from .planning import make_final_plan, make_plan, refuse_if_stale
 lazy from .apply.locking import Access, acquire_lock, keep_plain_connects
 
 
@@ -129,8 +129,8 @@ class Round:
             return draft
         discovery, before = await repeat_discovery(job, draft.discovery)
         draft = make_plan(job, await settle(job, draft._replace(discovery=discovery, earlier=before)))
-        if draft.has_unconfirmed_prunes and (stale := describe_stale_answers(job, (*before, discovery))):
-            job.record.add_finding(Finding(f"nothing is pruned, because {stale}", Code.PRUNE_UNCONFIRMED))
+        if draft.has_unconfirmed_prunes and (stale := refuse_if_stale(job, (*before, discovery))):
+            job.record.add_finding(Finding(f"nothing is pruned, because {stale.cause}", Code.PRUNE_UNCONFIRMED))
         return draft
 
     async def _find_harm_of_earlier_steps(self, draft: Draft) -> tuple[Draft, Harm | None]:

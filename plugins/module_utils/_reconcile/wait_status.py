@@ -4,11 +4,12 @@
 """The module's part of ``wait_timeout``: it describes each known node. The action plugin repeats the run."""
 
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from .._config.values import parse_duration
 from .._model.errors import OptionError
-from .._model.findings import Finding
+from .._model.findings import Code, Finding
 from .._model.machines import identify_members
 from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery, Node
 from .._model.options import Topology
@@ -16,7 +17,7 @@ from .._model.plan import CONNECT, KEEP
 from .._model.reasons import NodeState, Reason
 from .._model.results import AwaitedNode, WaitStatus
 from .._planner.named_removals import find_members
-from .._results.nodes import describe_missing_links
+from .._results.nodes import find_missing_links
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 lazy from .._io.commands import renderer_for
@@ -143,7 +144,8 @@ def _explain_unconnected(record: RunRecord, names: Iterable[str], has_pause: boo
             causes[name] = one.failure.reason
         elif one.defect:
             why = one.problem if one.problem and one.state == NodeState.JOINING else one.defect
+            why = replace(why, nodes=()) if why.code == Code.APART else why  # the caller names the node
             causes[name] = "it is not connected" if has_pause and why.code == Reason.PAUSED else why.reason
-        elif lacking := describe_missing_links(name, peers, views):
-            causes[name] = lacking
+        elif lacking := find_missing_links(name, peers, views):
+            causes[name] = lacking.reason
     return causes

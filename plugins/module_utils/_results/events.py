@@ -143,6 +143,11 @@ class EventCollector:
         """The nodes for which a prune has finished."""
         return frozenset(self._pruned)
 
+    @property
+    def refusal_codes(self) -> Mapping[str | None, str]:
+        """The reason of each node's refusal in the plan that the events describe."""
+        return {one.node: one.reason.value for one in self._plan.refusals}
+
     def _has_node_left(self, node: str, observation: Observation) -> bool:
         """Return True if a pruned node and the remaining members no longer list each other.
 

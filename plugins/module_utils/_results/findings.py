@@ -5,6 +5,7 @@
 
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
@@ -181,11 +182,11 @@ def findings_to_result(topology: str, findings: Iterable[Finding], context: RunC
 
 
 def finding_to_result(finding: Finding, renderer: Renderer | None = None) -> FindingResult:
-    cause, remedy, facts, step = finding.cause, finding.remedy, {}, {}
+    cause, remedy, facts, step = finding.cause, finding.remedy, dict(finding.facts), {}
     if finding.template:
         renderer = renderer or PLAIN
         cause, remedy = renderer.cause(finding), renderer.remedy(finding)
-        facts = {**finding.facts, "advice": finding.remedy} if finding.remedy else dict(finding.facts)
+        facts |= {"advice": finding.remedy} if finding.remedy else {}
         if value := renderer.next_step(finding):
             step = {"kind": type(value).__name__.lower(), **value._asdict(), "text": renderer.step(finding)}
     return {
@@ -224,17 +225,17 @@ def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
                 one["operation"],
                 one["fatal"],
             )
-            yield _with_template(found, one["template"], one["facts"]) if one.get("template") else found
+            yield _with_facts(found, one.get("template", ""), one.get("facts", {}))
 
 
-def _with_template(finding: Finding, template: str, values: Mapping[str, Any]) -> Finding:
+def _with_facts(finding: Finding, template: str, values: Mapping[str, Any]) -> Finding:
     """Restore a finding's template and facts. If masking has changed the template's key, the sentences are used."""
-    try:
-        find_template(template)
-    except KeyError:
-        return finding
     facts = {key: tuple(one) if isinstance(one, list) else one for key, one in values.items() if key != "advice"}
-    return replace(finding, remedy=values.get("advice", ""), template=template, facts=frozendict(facts))
+    finding = replace(finding, facts=frozendict(facts))
+    with suppress(KeyError):
+        if template and find_template(template):
+            return replace(finding, remedy=values.get("advice", ""), template=template)
+    return finding
 
 
 def format_warnings(topology: str, findings: Sequence[Finding], context: RunContext = BY_HAND) -> list[str]:
@@ -248,13 +249,13 @@ def findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
     findings = [one for one in findings if not _follows_from_unreachable_nodes(one, unreachable)]
     foreign = {node for one in findings if one.code == Reason.OTHER_CLUSTER for node in one.nodes}
     unstarted = {node for one in findings if one.code == Reason.AWAITING_START for node in one.nodes}
-    causes_of_refusals = {one.cause for one in findings if isinstance(one.code, Reason)}
+    has_blocked_step = any(one.action and one.is_table_blocker for one in findings)
 
     def is_repeated(one: Finding) -> bool:
         if one.code == Code.STEP_PENDING:  # the refusal that follows the step has the same instructions
             return unstarted.issuperset(one.nodes)
-        if one.code in (Code.CLUSTER_FAULT, Code.DISCOVERY_PARTIAL):
-            return one.cause in causes_of_refusals
+        if one.code == Code.CLUSTER_FAULT:
+            return has_blocked_step and one.is_table_blocker
         return is_about_broken_link(one) or is_repeated_by_refusal(one, foreign)
 
     return (one for one in findings if not (one.is_fatal or one.code in (Code.BUSY, Code.APART) or is_repeated(one)))
@@ -272,9 +273,22 @@ def _with_topology(topology: str, messages: Iterable[str]) -> list[str]:
 
 
 def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: Sequence[str]) -> Sequence[str]:
-    """Return the warnings to print if a playbook also prints a report of the result.
+    """Return the warnings to print if a playbook also prints a report of the result."""
+    return select_warnings(topology, result, warnings, is_reported=True)
 
-    :param warnings: all warnings of the module, which are returned if its result has no usable findings.
+
+def select_warnings(
+    topology: str,
+    result: Mapping[str, Any],
+    warnings: Sequence[str],
+    is_reported: bool,
+    omit: frozenset[str] = frozenset(),
+) -> Sequence[str]:
+    """Return the warnings for a result's findings.
+
+    :param warnings: the module's own warnings, which are returned if its result has no usable findings.
+    :param is_reported: whether to leave out what a report shows.
+    :param omit: the nodes whose problems are expected.
     """
     findings = list(findings_in_result(result.get("findings", ())))
     if "findings" not in result or len(findings) < len(result["findings"]):
@@ -287,8 +301,9 @@ def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: S
         return isinstance(one.code, Reason) or one.code in _IN_EVERY_REPORT or is_about_unreachable_nodes(one)
 
     messages = {one: entry["message"] for one, entry in zip(findings, result["findings"], strict=True)}
-    # The report ends with the command that removes the guests.
-    messages |= {
-        one: PLAIN.message(one, with_step=False) for one in findings if one.template and one.code == Code.GUESTS
-    }
-    return _with_topology(topology, (messages[one] for one in findings_to_warn_of(findings) if not is_in_report(one)))
+    shown = [one for one in findings_to_warn_of(findings) if not (one.nodes and omit.issuperset(one.nodes))]
+    if is_reported:
+        shown = [one for one in shown if not is_in_report(one)]
+        guests = (one for one in shown if one.template and one.code == Code.GUESTS)
+        messages |= {one: PLAIN.message(one, with_step=False) for one in guests}  # the report ends with the command
+    return _with_topology(topology, (messages[one] for one in shown))

@@ -128,7 +128,11 @@ def _build_common_result(record: RunRecord, plan: Plan, actions: Mapping[str, st
         "verdict_reasons": list(verdicts),
         "converged": has_plan and plan.converged and not is_unfinished,
         "status": discovery.status,
-        "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [record.lock_held_message])],
+        "reasons": [
+            *discovery.reasons,
+            *(one.reason for one in plan.blockers),
+            *filter(None, [record.lock_held_message]),
+        ],
         "desired": [one.name for one in nodes if one.listed],
         "not_ready": [one.name for one in nodes if one.step and one.step.reason == Reason.NOT_READY],
         "members": list(record.members),

@@ -16,7 +16,6 @@ from typing import NamedTuple
 from .._model.findings import NO_ANSWER_CODES, Code, Finding
 from .._model.graph import find_connected_groups, vertex_cover
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry
-from .._model.names import abbreviate_names
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Discovery, Node
 from .._model.observation import Observation, Unreachable, View
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
@@ -202,9 +201,9 @@ class _Cluster:
 
     def _find_health_of_running(self, node: NodeRecord) -> _Status:
         step, entry = node.step, node.entry
-        if separation := self._describe_separation(node):
+        if separation := self._find_separation(node):
             is_refused = step and step.kind == REFUSE and step.refused == CONNECT
-            problem = _explain_step(step) if step and is_refused else Finding(separation, Code.APART)
+            problem = _explain_step(step) if step and is_refused else separation
             return _Status(NodeState.APART, problem)
         if entry and step and CONNECT in (step.kind, step.refused):
             return _Status(NodeState.JOINING, _explain_step(step))
@@ -212,21 +211,21 @@ class _Cluster:
             return _Status(NodeState.JOINING, Finding("it has not been promoted yet", Code.STEP_PENDING))
         return _Status(NodeState.MEMBER)
 
-    def _describe_separation(self, node: NodeRecord) -> str:
+    def _find_separation(self, node: NodeRecord) -> Finding | None:
         """Return what separates a running node from the cluster, if anything does."""
         name, entry = node.name, node.entry
+        if entry and entry.peer_problem:
+            return Finding(entry.peer_problem, Code.APART)
         if entry:
-            return entry.peer_problem or ("" if entry.state == RUNS else "it runs, but is cut off from the members")
-        if self._table:
-            return "it runs, but is not in the member list"
-        if not node.member:
-            return "it runs, but has no link to the cluster"
+            return None if entry.state == RUNS else Finding.from_template("members.cut_off")
+        if self._table or not node.member:
+            return Finding.from_template("members.not_in_table" if self._table else "members.no_link")
         if name in self._lacking_links:
-            return f"it has no link to {abbreviate_names(self._lacking_links[name])}"
+            return Finding.from_template("members.lacks_links", peers=tuple(sorted(self._lacking_links[name])))
         if name in self._peers or self._observation.is_full_mesh:
-            return ""
+            return None
         fully_linked = (self._peers & self._members) - self._lacking_links.keys()
-        return describe_missing_links(name, fully_linked, self._observation.views)
+        return find_missing_links(name, fully_linked, self._observation.views)
 
 
 def _judge(node: NodeRecord, health: _Status) -> _Status:
@@ -284,14 +283,14 @@ def _blame_missing_links(names: frozenset[str], observation: Observation) -> Map
     return {name: missing[name] for name in vertex_cover(missing, observation.uptimes)}
 
 
-def describe_missing_links(name: str, peers: Set[str], views: Mapping[str, View]) -> str:
-    """Return a message about the responding peers to which a node has no link, or an empty string."""
+def find_missing_links(name: str, peers: Set[str], views: Mapping[str, View]) -> Finding | None:
+    """Return the finding that a node lacks links to responding peers, if it does."""
     unlinked = [
         peer
         for peer in peers - {name}
         if name not in views[peer].connected_peers or (name in views and peer not in views[name].connected_peers)
     ]
-    return f"it has no link to {abbreviate_names(unlinked)}" if unlinked else ""
+    return Finding.from_template("members.lacks_links", peers=tuple(sorted(unlinked))) if unlinked else None
 
 
 def attribute_actions(actions: Sequence[Action], before: Mapping[str, NodeRecord]) -> dict[str, str]:

@@ -378,7 +378,7 @@ class RunRecord:
             *self._findings,
             *(replace(one, is_fatal=True) for one in harm if one not in self._findings),
             *discovery_findings(replace(discovery, notes=tuple(self.confirmation_notes.union(discovery.notes)))),
-            *findings_with_code(Code.CLUSTER_FAULT, *plan.blockers),
+            *plan.blockers,
             *findings_with_code(Code.BUSY, self.lock_held_message),
             *(table.notes if table else ()),
         ]

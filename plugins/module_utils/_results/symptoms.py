@@ -33,7 +33,6 @@ _EXCUSES = (Reason.NOT_YET, Reason.SAMPLES, Reason.UNCONFIRMED, Reason.PARTIAL, 
 """The refusals that are no trouble of their node. The last two are the source's."""
 _SEE_STATUS = "Run selfheal.cluster.status for details"
 _START_NODE = "Make sure that the node runs and can be reached"
-_END_PAUSE = "To end the pause, run selfheal.cluster.pause with -e for=0"
 _OUTAGES = {Verdict.NO_QUORUM: "the cluster has no quorum", Verdict.PARTITIONED: "the cluster is partitioned"}
 
 
@@ -143,7 +142,7 @@ class Examination:
         return Symptom(f"{evidence}. {remedy}", limit, f"{is_down} {why.code}", fact)
 
     def _examine_cluster(self, has_sick_node: bool) -> Iterator[tuple[str, Symptom]]:
-        faults = "; ".join(self._plan.blockers)
+        faults = "; ".join(one.reason for one in self._plan.blockers)
         if self._discovery.is_faulty:
             causes = "; ".join(self._discovery.reasons)
             text = f"the node list is incomplete, so no member is removed until the source is repaired: {causes}"
@@ -163,8 +162,7 @@ def _explain_step(step: Action) -> Finding:
     if step.kind != REFUSE:
         what = "is still a member, although it is not listed" if step.kind == PRUNE else "has not fully joined"
         return Finding(f"the node {what}", Code.STEP_PENDING, _SEE_STATUS)
-    remedy = _END_PAUSE if step.reason == Reason.PAUSED else ""
-    return replace(step.finding or Finding(step.detail, step.reason, remedy), action=step.refused)
+    return replace(step.finding or Finding(step.detail, step.reason), action=step.refused)
 
 
 def _build_symptom(name: str, finding: Finding, limit: float) -> Symptom:

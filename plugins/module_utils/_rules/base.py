@@ -22,7 +22,6 @@ from typing import ClassVar
 
 from .._model.findings import Refusal
 from .._model.graph import find_connected_groups
-from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
 from .._model.observation import Observation, View
 from .._model.options import CALLS
@@ -36,14 +35,6 @@ LINK_ONLY_CALLS = frozenset(CALLS)
 
 def refuse_for_busy_member(view: View) -> Refusal:
     return Refusal.from_template("links.member_busy", process=view.busy, member=view.observer)
-
-
-def describe_wait_for_silent_members(observation: Observation) -> str:
-    """Return a message without its subject, which is what has to wait."""
-    return (
-        f"waits for {abbreviate_names(observation.silent_members)}, to which the members are still linked but get no "
-        "reply. This clears when they get a reply, or drop the link after their tick time"
-    )
 
 
 @dataclass(frozen=True)
@@ -219,8 +210,8 @@ def refuse_connect(node: str, reason: Reason, detail: str) -> Action:
 
 
 def refuse_connect_for(node: str, refusal: Refusal) -> Action:
-    finding = refusal if refusal.template else None
-    detail = replace(refusal, facts={**refusal.facts, "keys": (node,)}).reason if finding else refusal.cause
+    finding = refusal if refusal.template or refusal.facts else None
+    detail = replace(refusal, facts={**refusal.facts, "keys": (node,)}).reason if refusal.template else refusal.cause
     return Action(REFUSE, node, refusal.code, refused=CONNECT, detail=detail, finding=finding, doubted=refusal.doubted)
 
 

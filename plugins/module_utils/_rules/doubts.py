@@ -7,9 +7,7 @@ A driver yields a doubt for each loss of data that a step may cause, also if the
 run. Only ``policy.accept_loss`` lifts a doubt.
 """
 
-import json
 import re
-import shlex
 from collections.abc import Iterable, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
@@ -17,6 +15,7 @@ from typing import NamedTuple
 from .._model.findings import Refusal
 from .._model.names import abbreviate_names
 from .._model.reasons import Reason
+lazy from .._model.messages.renderer import describe_one_run
 
 _MAX_ENTRIES = 20
 """A command with more entries gets one pattern for each kind instead."""
@@ -71,9 +70,9 @@ def describe_doubts(doubts: Iterable[Doubt], accept_loss: Sequence[str], later: 
     entries = [escape_data_name(name) for name in (*doubt.names, *further)]
     if len(entries) > _MAX_ENTRIES:
         entries = [f"{kind}:*" for kind in sorted(kinds)]
-    variables = json.dumps({"converge_policy_override": {"accept_loss": [*accept_loss, *entries]}})
+    variables = {"converge_policy_override": {"accept_loss": [*accept_loss, *entries]}}
     others = f", and {abbreviate_names(further)} for the other members" if further else ""
-    return f"{_advise(doubt)}{others}, or run once, for this topology only, with -e {shlex.quote(variables)}"
+    return f"{_advise(doubt)}{others}, or run once, {describe_one_run(variables)}"
 
 
 def why_removal_would_lose_data(only: Iterable[str], accept_loss: Sequence[str], advice: str = "") -> Refusal | None:

@@ -7,7 +7,6 @@ A member counts as running only if it has just responded. An unreachable member 
 because the other members may still reach it.
 """
 
-import shlex
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import replace
 from functools import cached_property
@@ -22,6 +21,7 @@ from .._model.policy import Policy
 from .._model.readiness import FORCE, MAJORITY, ReplicaGroup, ReplicationState, StopRisk
 from .._model.reasons import Reason
 from .doubts import Doubt, describe_doubts, find_unaccepted
+lazy from .._model.messages.renderer import describe_one_run
 
 _MAX_ROLES_SHOWN = 3
 _NEVER_SAFE = (
@@ -54,7 +54,7 @@ class StopRules:
 
     :param desired: the nodes that discovery lists.
     :param in_maintenance: a description for each member that is in maintenance.
-    :param pending_change: a description of an earlier membership change that may still take effect.
+    :param pending_change: the refusal while an earlier membership change may still take effect.
     """
 
     def __init__(
@@ -63,8 +63,8 @@ class StopRules:
         observation: Observation,
         readiness: ReplicationState,
         policy: Policy,
-        in_maintenance: Mapping[str, str],
-        pending_change: str | None = None,
+        in_maintenance: Mapping[str, Refusal],
+        pending_change: Refusal | None = None,
     ) -> None:
         self._desired = desired
         self._observation = observation
@@ -112,7 +112,7 @@ class StopRules:
         if not running:
             return StopDecision(tuple(obstacles))
         if self._pending_change:
-            obstacles.append(Refusal(self._pending_change, Reason.UNKNOWN))
+            obstacles.append(Refusal(self._pending_change.reason, Reason.UNKNOWN))
         if self._readiness.problem:
             obstacles.append(Refusal(self._readiness.problem, self._readiness.problem_reason))
         table = self._table
@@ -254,7 +254,7 @@ class StopRules:
         if not self._table:
             return
         for other in sorted(self._in_maintenance.keys() - names):
-            yield Refusal(self._in_maintenance[other], Reason.MAINTENANCE)
+            yield Refusal(self._in_maintenance[other].reason, Reason.MAINTENANCE)
         for other in sorted(self._readiness.drained - self._in_maintenance.keys() - names):
             advice = "To put that member back into service, run selfheal.cluster.maintenance for it with state: absent"
             yield Refusal(f"{other} is drained. {advice}", Reason.MAINTENANCE)
@@ -396,8 +396,8 @@ def _apply_will_return(risk: StopRisk, will_return: Collection[str]) -> StopRisk
         return risk
     if risk.member in will_return:
         return StopRisk.of(risk.member, f"will_return: {risk.member} stops on your word that it can rejoin")
-    option = shlex.quote(f"rolling_will_return={risk.member}")
-    advice = f"If the run cannot see that the member will now rejoin, confirm that with -e {option} (or will_return)"
+    how = describe_one_run({"rolling_will_return": risk.member})
+    advice = f"If the run cannot see that the member will now rejoin, confirm that: run again {how} (or will_return)"
     return replace(risk, cause=f"{risk.cause}. {advice}")
 
 

@@ -158,7 +158,9 @@ class ModuleAction(ActionBase):
                 arguments = {**job.arguments, "events_file": events_file} if events_file else job.arguments
                 call = partial(self._call, job, log_file)
                 if heals and arguments.get("wait_timeout") is not None:
-                    result = run_until_connected(call, arguments, self._task, job.caller.variables, self._templar)
+                    result = run_until_connected(
+                        call, arguments, self._task, job.caller.variables, self._templar, job.context.is_reported
+                    )
                 else:
                     result = call(arguments)
         finally:

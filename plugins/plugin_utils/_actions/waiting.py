@@ -25,6 +25,7 @@ from ...module_utils._model.results import AwaitedNode, WaitStatus
 from ...module_utils._reconcile.runs import match_fail_on
 from ...module_utils._reconcile.wait_status import REPEATED, WAIT_STATUS, parse_wait_timeout
 from ...module_utils._results.events import LASTING_EVENTS
+from ...module_utils._results.findings import select_warnings
 from ...module_utils._results.totals import add_results
 from .._runner.event_tail import print_to_stderr
 from .._runner.interruption import is_interrupted
@@ -51,6 +52,7 @@ def run_until_connected(
     task: Any,
     variables: Mapping[str, Any],
     templar: Templar,
+    is_reported: bool = False,
 ) -> Result:
     """Call ``run`` with the module's arguments until the wait is over, and return the sum of its results."""
     topology = str(arguments.get("topology") or "default")
@@ -60,11 +62,15 @@ def run_until_connected(
             raise OptionError("wait_timeout", "cannot be combined with async, because the controller does the waiting")
     except OptionError as error:
         return {"failed": True, "msg": add_topology_prefix(topology, str(error))}
-    return _Wait(topology, timeout, task, AwaitedHosts(topology, task, variables, templar)).repeat(run, arguments)
+    hosts = AwaitedHosts(topology, task, variables, templar)
+    return _Wait(topology, timeout, task, hosts, is_reported).repeat(run, arguments)
 
 
 class _Wait:
-    def __init__(self, topology: str, timeout: float, task: Any, hosts: AwaitedHosts) -> None:
+    def __init__(
+        self, topology: str, timeout: float, task: Any, hosts: AwaitedHosts, is_reported: bool = False
+    ) -> None:
+        self._is_reported = is_reported
         self._topology, self._timeout, self._task, self._hosts = topology, timeout, task, hosts
         self._began, self._parent = time.monotonic(), os.getppid()
         self._nodes: dict[str, AwaitedNode] = {}
@@ -81,7 +87,7 @@ class _Wait:
         while True:
             result = run(dict(arguments))
             status: WaitStatus | None = result.pop(WAIT_STATUS, None)
-            total = _add_results(total, result)
+            total = self._with_warnings(_add_results(total, result))
             is_aborted = bool(result.get("failed") and not result.get("failed_on"))
             if not status or (is_aborted and not status["may_clear"]):
                 return total
@@ -108,7 +114,7 @@ class _Wait:
                     return self._fail(total, f"not connected after {self._timeout:g} s (wait_timeout): {problem}")
                 if unknown and not (problem or self._task.check_mode):
                     self._report(f"the source lists no node on {unknown}, so the task does not wait for one")
-                total = _without_warnings_about(outstanding.later_nodes, total)
+                total = self._with_warnings(total, outstanding.later_nodes)
                 return self._finish(total, problem, is_aborted and _may_excuse_abort(arguments, result))
             self._report(f"waiting up to {self._timeout:g} s: {problem or f'the source lists no node on {unknown}'}")
             if not self._pause(result):
@@ -116,6 +122,11 @@ class _Wait:
             arguments = _arguments_of_next_run(arguments, result)
             if is_aborted and self._elapsed >= self._timeout:
                 arguments["wait_timeout"] = _LAST
+
+    def _with_warnings(self, total: Result, later_nodes: frozenset[str] = frozenset()) -> Result:
+        """Return the result with a warning for its findings, except for nodes that a first deploy has not reached."""
+        warnings = select_warnings(self._topology, total, total.get("warnings", ()), self._is_reported, later_nodes)
+        return {**total, "warnings": warnings} if warnings or "warnings" in total else total
 
     def _is_held_too_long(self, outstanding: Outstanding) -> bool:
         """Return True if an awaited node has responded for so long that it will not join by itself."""
@@ -200,13 +211,6 @@ def _lacks_later_hosts_for_quorum(outstanding: Outstanding, result: Result, argu
     )
 
 
-def _without_warnings_about(nodes: frozenset[str], result: Result) -> Result:
-    """Return the result without the warnings about nodes that a first deploy has not reached. Their findings stay."""
-    expected = [one["message"] for one in result["findings"] if one["nodes"] and nodes.issuperset(one["nodes"])]
-    warnings = [text for text in result.get("warnings", ()) if not any(message in str(text) for message in expected)]
-    return {**result, "warnings": warnings} if "warnings" in result else result
-
-
 def _may_excuse_abort(arguments: Mapping[str, Any], result: Result) -> bool:
     """Return True if a run has failed only because it could read no node, and no option makes that a failure."""
     fail_on = parse_fail_on(check_type_list(arguments.get("fail_on") or []))
@@ -236,6 +240,4 @@ def _add_results(earlier: Result, later: Result) -> Result:
     kept = [one for one in earlier["findings"] if one["code"] in _LASTING_CODES]
     if new := [one for one in kept if one not in later.get("findings", ())]:
         total["findings"] = [*new, *later.get("findings", ())]
-        warnings = (text for text in earlier.get("warnings", ()) if any(one["message"] in text for one in new))
-        total["warnings"] = [*warnings, *later.get("warnings", ())]
     return total

@@ -4,6 +4,7 @@
 """Selects the messages that explain a topology's verdict, for the terminal, the health check and the page."""
 
 from collections.abc import Iterator
+from itertools import islice
 
 from ...module_utils._io.secrets import mask_tracked_secrets
 from ...module_utils._model.findings import Code
@@ -32,10 +33,7 @@ def problem_messages(result: TopologyResult, with_quorum: bool = True) -> Iterat
         yield Message(describe_quorum(result, result.table).label)
     yield from _first_reasons(result)
     yield from findings.unreachable_problems(result, not failure)
-    # No other finding names the links that a member lacks.
-    problems = (node["problem"] for node in result.nodes.values() if node["member"])
-    apart = [Message(one["message"]) for one in problems if one and one["code"] == Code.APART]
-    yield from apart[:_MAX_REASONS]
+    yield from islice(findings.apart_problems(result), _MAX_REASONS)
     if unready := result.data["not_ready"]:
         names = result.abbreviate_display_names(unready)
         yield Message(f"left out as not ready (see config.include_not_ready): {names}", unready)
@@ -61,10 +59,9 @@ def notice_messages(result: TopologyResult) -> Iterator[Message]:
 
 def _first_reasons(result: TopologyResult) -> Iterator[Message]:
     """Yield the first problems of the source or the cluster, and any that causes a refusal. Count the others."""
-    causes, omitted = {row.detail for row in result.refusals_to_show}, 0
-    pairs = zip(result.reasons_beside_failure, findings.reason_problems(result), strict=False)
-    for number, (reason, message) in enumerate(pairs):
-        if number < _MAX_REASONS or reason in causes:
+    pairs, omitted = zip(findings.find_cluster_problems(result), findings.reason_problems(result), strict=True), 0
+    for number, (finding, message) in enumerate(pairs):
+        if number < _MAX_REASONS or finding.is_table_blocker or finding.template:
             yield message
         else:
             omitted += 1

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code, Finding
 from ...module_utils._model.reasons import NodeState, Reason
-from ...module_utils._results.findings import is_repeated_by_refusal, needs_subject
+from ...module_utils._results.findings import describe_finding, is_repeated_by_refusal, needs_subject
 from ...module_utils._results.operations import verb_for_action
 from .topology_result import ActionRow, TopologyResult
 lazy from ...module_utils._planner.candidates import OVERRIDABLE_REFUSALS
@@ -116,7 +116,7 @@ def _explain_refusal(row: ActionRow, finding: Finding | None, result: TopologyRe
     if finding and finding.template and not has_notice:
         message = describe(finding, result)
         return message._replace(text=f"{row.reason}: {message.text}")
-    if has_notice or not row.detail or row.detail in result.data["reasons"]:
+    if has_notice or not row.detail or (finding and finding.is_table_blocker):
         return Message(row.reason)
     first, *further = row.detail.split("\n")
     return Message(f"{row.reason}: {first}", further=further)
@@ -143,11 +143,28 @@ def describe_holds(result: TopologyResult) -> Iterator[Message]:
         yield Message(f"held: {verb} {result.abbreviate_display_names(hold['nodes'])}: {text}", further=further)
 
 
+def find_cluster_problems(result: TopologyResult) -> list[Finding]:
+    """Return the problems of the source and of the whole cluster, unless the run failed with them."""
+    codes = {Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT}
+    codes.update(() if result.failure else [Code.DISCOVERY_FAILED])
+    codes.update(() if "busy" in result.data["failed_on"] else [Code.BUSY])
+    return [one for one in result.findings if one.code in codes]
+
+
 def reason_problems(result: TopologyResult) -> Iterator[Message]:
-    """Yield a message for each problem of the source or the whole cluster, unless the run failed with it."""
-    for number, reason in enumerate(result.reasons_beside_failure):
-        is_first_of_partial = result.data["status"] == "partial" and not number
-        yield Message(f"the discovery is partial: {reason}" if is_first_of_partial else reason)
+    """Yield a message for each finding of ``find_cluster_problems``."""
+    for number, one in enumerate(find_cluster_problems(result)):
+        is_first_of_partial = one.code == Code.DISCOVERY_PARTIAL and not number
+        text = f"the discovery is partial: {one.reason}" if is_first_of_partial else one.reason
+        yield describe(one, result) if one.template else Message(text)
+
+
+def apart_problems(result: TopologyResult) -> Iterator[Message]:
+    """Yield the messages about members that lack links, which no other finding names."""
+    for one in result.findings:
+        members = tuple(name for name in one.nodes if name in result.nodes and result.nodes[name]["member"])
+        if one.code == Code.APART and members:
+            yield Message(describe_finding(replace(one, nodes=members), result.renderer), members)
 
 
 def format_omitted(result: TopologyResult, *problems: Message) -> list[str]:

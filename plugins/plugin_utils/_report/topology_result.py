@@ -153,14 +153,6 @@ class TopologyResult:
         return next((str(one["next_step"].get("text", "")) for one in own if one["next_step"]), "")
 
     @cached_property
-    def reasons_beside_failure(self) -> Sequence[str]:
-        """The result's ``reasons``, without those with which the run failed."""
-        if self.failure and any(one.code == Code.DISCOVERY_FAILED for one in self.findings):
-            return []
-        fatal = self.data["busy"] if "busy" in self.data["failed_on"] else None
-        return [one for one in self.data["reasons"] if one != fatal]
-
-    @cached_property
     def findings(self) -> Sequence[Finding]:
         return list(findings_in_result(self.data["findings"]))
 

@@ -18,6 +18,7 @@ from .._inventory.cluster_file import host_name
 from .._topology.user_hosts import choose_fallback_host
 
 type Result = Mapping[str, Any]
+SKIPPED_BY_USER = "skipped: rolling_skip"
 
 
 class RollingPlanner:
@@ -74,7 +75,7 @@ class RollingPlanner:
         left_out = {
             **dict.fromkeys(self._members.keys() - self._nodes.keys(), "skipped: the source does not list this member"),
             **dict.fromkeys(self._nodes.keys() - self._members.keys(), "skipped: it is not a member"),
-            **dict.fromkeys(skipped, "skipped: rolling_skip"),
+            **dict.fromkeys(skipped, SKIPPED_BY_USER),
         }
         units: dict[str, tuple[str, ...]] = {}
         listed = self._members.keys() & self._nodes.keys()

@@ -14,7 +14,6 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._drivers.tasks import TaskDriver, TaskFileRunner, parse_observation
-from ...module_utils._io.awx_advice import adapt_advice
 from ...module_utils._io.run_context import RunContext
 from ...module_utils._io.secrets import mask
 from ...module_utils._model.errors import RoundAborted, RoundError
@@ -107,7 +106,7 @@ def next_step(
         last, warnings = {"step": FAIL, "msg": problem, "result": failed}, error.warnings
     else:
         last = {"step": END, "result": {**_without_timings(values), "failed": False}}
-    return ModuleResult(*adapt_advice((last, warnings), context.awx))
+    return ModuleResult(last, warnings)
 
 
 def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:

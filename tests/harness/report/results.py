@@ -50,6 +50,8 @@ def result(
         "plan": [],
         **more,
     }
+    code = {"failed": "discovery_failed", "partial": "discovery_partial"}.get(given["status"], "cluster_fault")
+    given.setdefault("findings", [{"code": code, "cause": one} for one in given["reasons"]])
     return {"nodes": [_record(name, given) for name in sorted({*given["desired"], *names})], **given}
 
 

@@ -112,7 +112,8 @@ def test_printed_command_keeps_the_variables_that_may_select_the_cluster(ansible
         shown = ansible.playbook(STATUS, *inventory, *options, "-e", "ansible_connection=local").ok().stdout
         (line,) = re.findall("^To resume .*", shown, re.MULTILINE)
         pasted = ansible.paste_line(line)
-        assert pasted.code and "In -e stage=, replace PUT_YOUR_VALUE_HERE" in " ".join(pasted.text.split())
+        assert pasted.code
+        assert "In -e stage=, replace PUT_YOUR_VALUE_HERE" in " ".join(pasted.text.split())
         assert "To resume" in ansible.playbook(STATUS, *inventory).ok().stdout
         ansible.paste_line(line.replace("PUT_YOUR_VALUE_HERE", "mine")).ok()
         assert "To resume" not in ansible.playbook(STATUS, *inventory).ok().stdout

@@ -10,12 +10,12 @@ if a majority lost its disks and started a new cluster with the same IDs.
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
 
-from ..._model.findings import Refusal
+from ..._model.findings import TABLE_BLOCKER, Refusal
 from ..._model.member_table import DataRevision, MemberTable
 from ..._model.nodes import Node
-from ..._model.policy import ALLOW_NEW_CLUSTER_ONCE
 from ..._model.reasons import Reason
 from .replies import MemberStatus, Snapshot
+lazy from ..._model.messages.renderer import advise_new_cluster
 
 
 async def mark_diverged_members(
@@ -59,6 +59,7 @@ def block_after_data_loss(table: MemberTable) -> Refusal | None:
         "the cluster has lost writes: its revision went backwards between two runs, as after a restore or a start of "
         "most members with empty disks. No member is added, removed or restarted. A member that is down may have the "
         "only copy, which the others can overwrite when it starts, so first copy its data directory. Restore the data "
-        f"if you can. Then, or to give up those writes, {ALLOW_NEW_CLUSTER_ONCE}",
+        f"if you can. Then, or to give up those writes, {advise_new_cluster()}",
         Reason.NEW_CLUSTER,
+        facts=TABLE_BLOCKER,
     )

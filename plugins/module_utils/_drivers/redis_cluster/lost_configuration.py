@@ -14,10 +14,10 @@ from itertools import combinations
 
 from ..._model.findings import Code, Finding
 from ..._model.names import abbreviate_names, natural_sorted
-from ..._model.policy import ALLOW_NEW_CLUSTER_ONCE
 from .cli import Cli
 from .replies import ClusterNodesLine, NodeReport, info_number
 from .shards import ALL_SLOTS, format_slot_ranges, unite_slots
+lazy from ..._model.messages.renderer import advise_new_cluster
 
 _CAUSE = "the node has keys and no cluster configuration, as after a start without its nodes.conf"
 _GUIDE = "See 'A lost nodes.conf' in docs/docsite/rst/redis_runbook.rst"
@@ -112,7 +112,7 @@ def _advise_on_unowned_slots(names: Sequence[str], members: Mapping[str, NodeRep
     return (
         f"To keep the keys, introduce only these nodes to each other with CLUSTER MEET: {introduce}. When each lists "
         "all of them, run {fix} once, which assigns the slots without keys. Then "
-        f"{ALLOW_NEW_CLUSTER_ONCE}. To reach this node, run {{session}}. {_GUIDE}"
+        f"{advise_new_cluster()}. To reach this node, run {{session}}. {_GUIDE}"
     )
 
 

@@ -9,8 +9,13 @@ from .template import Playbook, Template
 
 _STILL_LISTED = "the cluster has lost {nodes}, which the source still lists"
 _PAUSED = "the topology is paused until {until:time}{note:? ({note})}, so this task connects no node"
+_IT = "{nodes:?{nodes}}{nodes:!it}"
 
 MEMBERS = {
+    "lacks_links": Template(Code.APART, _IT + " {nodes:has|have} no link to {peers:nodes}"),
+    "no_link": Template(Code.APART, _IT + " {nodes:runs, but has|run, but have} no link to the cluster"),
+    "not_in_table": Template(Code.APART, _IT + " {nodes:runs, but is|run, but are} not in the member list"),
+    "cut_off": Template(Code.APART, _IT + " {nodes:runs, but is|run, but are} cut off from the members"),
     "not_ready": Template(
         Code.APART,
         "{nodes} {nodes:is|are} not ready, and {nodes:has|have} not been a working member since {since:time}",

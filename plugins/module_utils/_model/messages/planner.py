@@ -5,6 +5,7 @@
 
 from functools import partial
 
+from ..findings import Code
 from ..nodes import INCLUDE_NOT_READY
 from ..reasons import Reason
 from .template import Playbook, Template, Wait
@@ -90,6 +91,14 @@ PLANNER = {
         "the member must be absent from {confirmations} complete discoveries in a row (policy.confirmations)",
         "A converge run repeats the discovery to confirm this",
     ),
+    "unconfirmed.stale": _about_step(
+        Reason.UNCONFIRMED,
+        "the DNS answer may have expired, so it does not count: the TTL of {question} from {server} is {ttl:.0f} s, "
+        "but was {longest:.0f} s within the last day",
+        "This clears when the cache can renew the record, or within a day if the zone's TTL was lowered",
+        REMOVE._replace(purpose="{is_stuck:!If you know that {nodes} should leave}"),
+    ),
+    "samples": _about_step(Reason.SAMPLES, "pruning waits until consecutive answers of the source are consistent"),
     "partial": _about_step(Reason.PARTIAL, "pruning waits for a complete discovery"),
     "still_running": _about_step(
         Reason.STILL_RUNNING,
@@ -225,9 +234,16 @@ PLANNER = {
     ),
     "unidentified": _about_step(
         Reason.UNIDENTIFIED,
-        "the listed node {entry} does not respond, and may be this member, because its {origin} matches the member. The "
-        "member stays until that node responds",
+        "the listed node {entry} does not respond, and may be this member, because its {origin} matches the member. "
+        "The member stays until that node responds",
         "Correct that node's address or {field} in the source, or remove the node from the source",
+    ),
+    # Faults of the whole cluster.
+    "silent_members": Template(
+        Code.CLUSTER_FAULT,
+        "the synchronisation of global names and locks waits for {silent:nodes}, to which the members are still linked "
+        "but get no reply",
+        "This clears when they get a reply, or drop the link after their tick time",
     ),
     # The gates, which refuse connects too.
     "paused": _about_step(Reason.PAUSED, "{pause}"),

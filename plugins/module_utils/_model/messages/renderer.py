@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..names import abbreviate_names
 from .catalogue import find_template
-from .template import NextStep, Playbook, Shell, Wait
+from .template import ALLOW_NEW_CLUSTER, NextStep, Playbook, Shell, Wait
 
 if TYPE_CHECKING:
     from ..findings import Finding
@@ -31,10 +31,25 @@ def format_extra_variables(variables: Mapping[str, object]) -> str:
     return json.dumps(variables, default=dict)
 
 
+def format_option(variables: Mapping[str, object]) -> str:
+    """Return the option ``-e`` that sets these variables, quoted for a shell."""
+    return f"-e {shlex.quote(format_extra_variables(variables))}"
+
+
+def describe_one_run(variables: Mapping[str, object]) -> str:
+    """Return how to give one run these variables, for a driver's sentence, which must be true wherever it is read."""
+    where = "for this topology only (in AWX, from a template that prompts for variables)"
+    return f"{where}, with {format_option(variables)}"
+
+
+def advise_new_cluster() -> str:
+    return f"set policy.allow_new_cluster for one run: run converge {describe_one_run(ALLOW_NEW_CLUSTER)}"
+
+
 def name_playbook(playbook: Playbook) -> str:
     """Return the instruction to run a playbook, for a text that is not tied to a command line, such as an event."""
-    extra = format_extra_variables(playbook.variables)
-    return f"run the playbook {playbook.name}{f' with -e {shlex.quote(extra)}' if extra else ''}"
+    option = f" with {format_option(playbook.variables)}" if playbook.variables else ""
+    return f"run the playbook {playbook.name}{option}"
 
 
 @dataclass(frozen=True)

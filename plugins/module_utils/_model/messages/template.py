@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from ..findings import Code
     from ..reasons import Reason
 
+ALLOW_NEW_CLUSTER = {"converge_policy_override": {"allow_new_cluster": True}}
+
 
 class Playbook(NamedTuple):
     """A run of one of the collection's playbooks, for the topology.

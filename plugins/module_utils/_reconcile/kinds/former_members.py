@@ -4,6 +4,7 @@
 """Decides about former members that still run apart from the cluster, such as the old side of a blue/green deploy."""
 
 from collections.abc import Iterator, Sequence, Set
+from dataclasses import replace
 
 from ..._model.findings import Code, Finding
 from ..._model.nodes import COMPLETE, Discovery, Node
@@ -42,7 +43,8 @@ class FormerMembers:
     ) -> None:
         state.claims.check_other_topologies(answering if running else frozenset(), None, exact=True)
         owners = state.processes.find_foreign_nodes(discovery).owners
-        self._claims = {**{name: f"{owner} {_OTHER_COPY}" for name, owner in owners.items()}, **state.claims.found}
+        self._claims = {name: f"{owner} {_OTHER_COPY}" for name, owner in owners.items()}
+        self._claims |= {name: replace(one, nodes=(name,)).reason for name, one in state.claims.found.items()}
         self._own_names = answering - self._claims.keys()
         self._policy = policy
         self._knows_claims = not state.store.is_out_of_reach

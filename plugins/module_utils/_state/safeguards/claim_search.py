@@ -12,8 +12,9 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from ..._io.sharing import get_shared_instance
+from ..._model.findings import Fact
 from ..._model.options import Topology
-from ..document.clock import ClockReading, format_utc
+from ..document.clock import ClockReading
 from ..document.schema import State, decode_state
 from ..identity.namesakes import SCHEDULE_LABEL
 from ..identity.sameness import ClusterDescription, Likeness, compare_clusters
@@ -33,21 +34,20 @@ _UNREADABLE_STATE_MESSAGE = (
 )
 _LOOP_SILENCE = 900.0
 """Seconds without a write after which a loop that was started by hand counts as stopped."""
-_OTHER_VERSION = "another version of this topology, with another source, driver or scope,"
-_UNKNOWN_CLAIM = "the stored state could not be read in full, so another topology may still list the member"
 
 
 class NodeListedByOtherTopology(NamedTuple):
     """A node that this topology must not prune, because another topology's discovery source lists it.
 
-    ``detail``: the explanation for users, with the next step. It is empty if the claim has ended with an edit.
+    ``template``, ``facts``: the refusal, as JSON data. The template is empty if the claim has ended with an edit.
     ``problem``: a warning if that topology's state file cannot be read.
     ``is_own``: whether that topology is this one, before an edit.
     ``yields_to_name``: whether a removal by name overrides the claim.
     """
 
     node: str
-    detail: str
+    template: str
+    facts: dict[str, Fact]
     problem: str = ""
     is_own: bool = False
     yields_to_name: bool = False
@@ -85,8 +85,7 @@ def find_claims(
     try:
         others = [other for other in backend.list_states(exact) if other.location != backend.location]
     except StateError as error:
-        detail = f"{_UNKNOWN_CLAIM}. The next run checks again"
-        yield from (NodeListedByOtherTopology(name, detail, str(error)) for name in names)
+        yield from (NodeListedByOtherTopology(name, "state.claimed.unlisted", {}, str(error)) for name in names)
         return
     ours = ClusterDescription.of_state(own)._replace(members=members or frozenset(), has_current_addresses=True)
     claimants = []
@@ -101,11 +100,8 @@ def find_claims(
         except ValueError:
             if other.age() < _DAY:
                 problem = _UNREADABLE_STATE_MESSAGE.format(other)
-                detail = (
-                    f"{_UNKNOWN_CLAIM}. This clears a day after {other.location} was last written, or when it is "
-                    "deleted"
-                )
-                yield from (NodeListedByOtherTopology(name, detail, problem) for name in names)
+                facts: dict[str, Fact] = {"path": other.location}
+                yield from (NodeListedByOtherTopology(name, "state.claimed.damaged", facts, problem) for name in names)
             continue
         if state.ran is None or state.never_read:
             continue
@@ -126,23 +122,17 @@ def find_claims(
     firm = {name for one in in_use for name in names & one.state.nodes.keys()}
     if firm:
         other_topologies = [one for one in in_use if one.state.topology != own.topology]
-        detail = describe_scheduled_claim(f"a schedule runs {_OTHER_VERSION} which")
-        if other_topologies:
-            detail = _describe_claims(other_topologies, _format_expiry(claimants, now))
-        yield from (NodeListedByOtherTopology(name, detail, is_own=name in earlier) for name in sorted(firm))
+        template, facts = _describe_claims(other_topologies, _find_expiry(claimants, now))
+        yield from (NodeListedByOtherTopology(name, template, facts, is_own=name in earlier) for name in sorted(firm))
     if yielding := claimed - firm:
-        expiry_time = _format_expiry([one for one in claimants if not yielding.isdisjoint(one.state.nodes)], now)
-        detail = (
-            f"{_OTHER_VERSION} lists the member. If that version is newer, update this copy of the project. Otherwise "
-            f"the wait ends at {expiry_time}, unless that version runs again. To remove the member now, name it in "
-            "converge_remove"
-        )
-        yield from (NodeListedByOtherTopology(name, detail, "", name in earlier, True) for name in sorted(yielding))
-    yield from (NodeListedByOtherTopology(name, "", is_own=True) for name in sorted(earlier & (names - claimed)))
+        facts = {"until": _find_expiry([one for one in claimants if not yielding.isdisjoint(one.state.nodes)], now)}
+        for name in sorted(yielding):
+            yield NodeListedByOtherTopology(name, "state.claimed.edited", facts, "", name in earlier, True)
+    yield from (NodeListedByOtherTopology(name, "", {}, is_own=True) for name in sorted(earlier & (names - claimed)))
 
 
-def _format_expiry(claimants: Sequence[_Claimant], now: ClockReading) -> str:
-    return format_utc(now.to_unix_time(max(one.expiry for one in claimants)))
+def _find_expiry(claimants: Sequence[_Claimant], now: ClockReading) -> float:
+    return now.to_unix_time(max(one.expiry for one in claimants))
 
 
 def _only_lacked_scope(topology: Topology, own: State, other: State) -> bool:
@@ -158,33 +148,18 @@ def _is_abandoned(state: State) -> bool:
     return bool(state.only_read and is_withdrawn(state.only_read, state.topology))
 
 
-def describe_scheduled_claim(subject: str) -> str:
-    """Explain the claim of a schedule that has another version of the topology. Either version may be the newer."""
-    return (
-        f"{subject} lists the member, and would add it again. If the schedule's version is newer, update this copy of "
-        "the project. Otherwise install the schedule again (restart a loop). Once it has run, name the member in "
-        "converge_remove"
-    )
-
-
-def _describe_claims(claimants: Sequence[_Claimant], expiry: str) -> str:
-    """Name the other topologies that claim any of the nodes, with one command that ends all their claims."""
-    if len(claimants) > 1:
-        labels = sorted({repr(one.state.topology) for one in claimants})
-        # The commands of one back end differ only in their last word.
-        commands = sorted(shlex.split(one.stored.delete_command) for one in claimants)
-        command = shlex.join([*commands[0][:-1], *(words[-1] for words in commands)])
-        return (
-            f"{len(claimants)} stored states ({', '.join(labels)}) still list members of this cluster. If one of these "
-            "topologies still runs, give each its own policy.scope, or merge them. If all were renamed, edited or no "
-            f"longer run, the wait ends at {expiry}. To end it now, run `{command}`"
-        )
-    other, stored = claimants[0].state, claimants[0].stored
-    return (
-        f"topology {other.topology!r} manages the same cluster and still lists the member. Give each topology its "
-        f"own policy.scope, or merge the two topologies. If {other.topology!r} was renamed or no longer runs, the "
-        f"wait ends at {expiry}. To end it now, run `{stored.delete_command}`"
-    )
+def _describe_claims(claimants: Sequence[_Claimant], expiry: float) -> tuple[str, dict[str, Fact]]:
+    """Return the template and the facts for the claims of other topologies, with one command that ends them all."""
+    if not claimants:
+        return "state.claimed.scheduled", {}
+    # The commands of one back end differ only in their last word.
+    commands = sorted(shlex.split(one.stored.delete_command) for one in claimants)
+    return "state.claimed.several" if len(claimants) > 1 else "state.claimed", {
+        "count": len(claimants),
+        "other": ", ".join(sorted({repr(one.state.topology) for one in claimants})),
+        "until": expiry,
+        "command": shlex.join([*commands[0][:-1], *(words[-1] for words in commands)]),
+    }
 
 
 def _is_timestamp_recent(seconds: float, at: float | None, now: ClockReading) -> bool:

@@ -9,7 +9,7 @@ Each topology stores the nodes that its discovery source lists. These are the no
 from collections.abc import Callable, Mapping, Set
 from typing import Any
 
-from ..._model.findings import Code, Finding
+from ..._model.findings import Code, Finding, Refusal
 from ..._model.options import Topology
 from ..storage.backend import StateBackend
 from ..storage.store import StateStore
@@ -19,7 +19,7 @@ lazy from . import claim_search
 class OtherTopologyNodeFinder:
     """Checks whether other topologies still list the members that this topology is about to prune.
 
-    ``found``: the result of the last check. It maps each such node to the explanation for users.
+    ``found``: the result of the last check. It maps each such node to its refusal.
     ``listed_before_edit``: the checked nodes that this topology listed before an edit of its source or scope.
     ``yielding``: the nodes in ``found`` that only unscheduled versions of this topology claim.
     ``scheduled``: see ``StateLocation``.
@@ -28,7 +28,7 @@ class OtherTopologyNodeFinder:
     def __init__(
         self, topology: Topology, backend: StateBackend | None, store: StateStore, warn: Callable[[Finding], None]
     ) -> None:
-        self.found: dict[str, str] = {}
+        self.found: dict[str, Refusal] = {}
         self.listed_before_edit: frozenset[str] = frozenset()
         self.yielding: frozenset[str] = frozenset()
         self.scheduled: Mapping[str, str] = {}
@@ -59,11 +59,13 @@ class OtherTopologyNodeFinder:
 
         claims = list(map(claim_search.NodeListedByOtherTopology._make, backend.run_once(read_claims)))
         for name in names & self.scheduled.keys():
-            detail = claim_search.describe_scheduled_claim(self.scheduled[name])
-            claims.append(claim_search.NodeListedByOtherTopology(name, detail, is_own=True))
+            facts = {"by": self.scheduled[name]}
+            claims.append(
+                claim_search.NodeListedByOtherTopology(name, "state.claimed.scheduled", {**facts}, is_own=True)
+            )
         for claim in claims:
-            if claim.detail:
-                self.found[claim.node] = claim.detail
+            if claim.template:
+                self.found[claim.node] = Refusal.from_template(claim.template, **claim.facts)
             if claim.problem:
                 self._warn(Finding(claim.problem, Code.STATE_UNAVAILABLE))
         self.listed_before_edit = frozenset(claim.node for claim in claims if claim.is_own)

@@ -5,9 +5,9 @@
 
 from collections.abc import Callable, Mapping, Set
 
+from ..._model.findings import Refusal
 from ..._model.member_table import UNSTARTED, MemberEntry, MemberTable
 from ..._model.plan import CONNECT
-from ..document.clock import format_utc
 from ..document.records import PendingChange
 from ..document.schema import State
 from ..storage.store import StateStore
@@ -80,16 +80,14 @@ class MembershipChangeState:
     def clear_pending_change(self) -> None:
         self._store.update(lambda state: setattr(state, "intent", None))
 
-    def pending_change(self, is_request_over: IsRequestOver) -> str | None:
-        """Return a message about a membership change that was requested earlier and may still take effect, or None."""
+    def pending_change(self, is_request_over: IsRequestOver) -> Refusal | None:
+        """Return a refusal while a membership change that was requested earlier may still take effect."""
         intent = self._store.state.intent
         if not intent or is_request_over(intent.asked_id or intent.asked):
             return None
-        return (
-            f"the request to {intent.verb} {intent.node}, sent to {intent.asked} at "
-            f"{format_utc(self._store.clock().to_unix_time(intent.at))}, may still take effect. No other change is "
-            f"made until a converge run finds {intent.asked} responding or dead, and the request over. If you have "
-            "checked the outcome yourself, run the module membership once with memory_settle: true"
+        since = self._store.clock().to_unix_time(intent.at)
+        return Refusal.from_template(
+            "state.pending_change", verb=intent.verb, member=intent.node, asked=intent.asked, since=since
         )
 
     def clear_finished_change(self, is_request_over: IsRequestOver) -> None:

@@ -8,10 +8,10 @@ import os
 from collections.abc import Mapping, Sequence
 
 from ..._io.awx_job import NAME_PREFIX
+from ..._model.findings import Refusal
 from ..._model.member_table import RUNS, MemberTable
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Node, pod_of_node
-from ..document.clock import format_utc
 from ..document.clock import now as local_time
 from ..document.records import MaintenanceRecord
 from ..document.schema import State
@@ -42,14 +42,11 @@ class MaintenanceRecords:
         now = self._store.clock().wall
         return key_by_current_name([record for record in stored.values() if record.until > now], table, nodes)
 
-    def describe_members(self, table: MemberTable | None, nodes: Sequence[Node] = ()) -> Mapping[str, str]:
-        """Return a message for each member that is in maintenance, and can return from it."""
+    def find_refusals(self, table: MemberTable | None, nodes: Sequence[Node] = ()) -> Mapping[str, Refusal]:
+        """Return a refusal for each member that is in maintenance, and can return from it."""
         lost = self._records_of_lost_members(table)
         return {
-            name: (
-                f"{name} is in maintenance until {format_utc(record.until)} at the latest. To end it earlier, run "
-                "selfheal.cluster.maintenance for that member with state: absent"
-            )
+            name: Refusal.from_template("state.maintenance", member=name, until=record.until)
             for name, record in self.unexpired_records(table, nodes).items()
             if record not in lost
         }

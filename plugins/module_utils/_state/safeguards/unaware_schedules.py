@@ -7,11 +7,13 @@ import math
 import os
 import shlex
 import socket
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
+from ..._io.run_context import RunContext
+from ..._model.messages.template import Playbook
 from ..document.clock import format_utc, iso_time
 from ..document.clock import now as read_clock
 from ..identity import schedules
@@ -26,6 +28,7 @@ from ..places.known_schedules import (
 )
 from ..storage.store import StateStore
 from .other_pauses import describe_paused_cluster, list_pauses
+lazy from ..._io.commands import format_command
 
 _HOUR = 3600
 
@@ -38,12 +41,11 @@ class UnawareSchedule(NamedTuple):
 
 
 def find_unaware_schedules(
-    cluster: ListedCluster, own: ClusterDescription, store: StateStore, seconds: float, inventories: Sequence[str]
+    cluster: ListedCluster, own: ClusterDescription, store: StateStore, seconds: float, context: RunContext
 ) -> Iterator[UnawareSchedule]:
     """Yield each schedule that may manage this cluster, uses another state, and is not paused for long enough.
 
     :param seconds: how long the maintenance may last from now.
-    :param inventories: the run's inventories, for the command that pauses the cluster.
     """
     for subject in map(schedules.describe_local_schedule, schedules.list_unrecorded_schedules()):
         yield UnawareSchedule(f"{subject} may not see the maintenance. It {schedules.UNRECORDED}", schedules.REINSTALL)
@@ -61,9 +63,7 @@ def find_unaware_schedules(
                 f"{format_utc(now + seconds)}"
             )
         hours = math.ceil(seconds / _HOUR) + 1  # leaves time for the other members
-        remedy = (
-            _advise_for_elsewhere(one.path, now + hours * _HOUR) if one.path else _advise(one, own, hours, inventories)
-        )
+        remedy = _advise_for_elsewhere(one.path, now + hours * _HOUR) if one.path else _advise(one, own, hours, context)
         yield UnawareSchedule(cause, remedy + one.advice_if_other)
 
 
@@ -114,12 +114,11 @@ def _list_ends_of_pauses(schedule: KnownSchedule, own: ClusterDescription, store
             yield one.pause.until
 
 
-def _advise(schedule: KnownSchedule, own: ClusterDescription, hours: int, inventories: Sequence[str]) -> str:
-    options = [word for path in inventories for word in ("-i", path)]
-    command = ["ansible-playbook", *options, "selfheal.cluster.pause", "--limit", own.topology, "-e", f"for={hours}h"]
+def _advise(schedule: KnownSchedule, own: ClusterDescription, hours: int, context: RunContext) -> str:
+    command = format_command(context, context.limit or own.topology, Playbook("", "pause", {"for": f"{hours}h"}))
     is_allowed = os.access(schedules.notice_directory(schedule.name), os.W_OK)
     user = "" if is_allowed else " as root or as the schedule's user"
-    how = f"run `{shlex.join(command)}`" if inventories else f"run membership_pause with for: {hours}h"
+    how = f"run `{command}`" if context.command else f"run membership_pause with for: {hours}h"
     return (
         f"To pause the schedule, {how}{user}. To share its state instead, work as the schedule's user with the "
         "topology that it was installed with"

@@ -7,14 +7,14 @@ Drivers that can create a cluster by joining nodes set ``cluster_id``, and any o
 after etcd's restore from a snapshot, another cluster is refused only if it would take in the former members.
 """
 
-from collections.abc import Set
+from collections.abc import Iterable, Set
 from dataclasses import replace
 
+from ..._model.findings import Finding
 from ..._model.member_table import DataRevision, MemberTable, first_blocker, quorum_size
-from ..._model.names import abbreviate_names
 from ..._model.nodes import COMPLETE
 from ..._model.observation import Observation
-from ..._model.policy import ALLOW_NEW_CLUSTER_ONCE, Policy
+from ..._model.policy import Policy
 from ..document.records import KnownCluster
 from ..document.schema import State
 from .readings import ClusterReading
@@ -27,7 +27,7 @@ def record_identity(state: State, reading: ClusterReading) -> State:
         return state
     may_replace = reading.run.policy.allow_new_cluster and not reading.run.is_read_only
     if not known:
-        is_stored = may_replace if _describe_unread_majority(table) else table.established
+        is_stored = may_replace if _find_unread_majority(table) else table.established
     else:
         is_stored = not table.blocker if _is_known_cluster(known, table) else may_replace
     seen = KnownCluster(table.cluster_id or "", {entry.id: entry.name for entry in table.entries})
@@ -37,7 +37,7 @@ def record_identity(state: State, reading: ClusterReading) -> State:
 def record_revision(state: State, reading: ClusterReading) -> State:
     """Raise the stored revision of this cluster. Only ``policy.allow_new_cluster`` lowers it, or ends a loss."""
     table, policy, known = reading.observation.member_table, reading.run.policy, state.data_revision
-    seen = table.revision if table and not describe_mismatch(state, policy, table) else None
+    seen = table.revision if table and not find_mismatch(state, policy, table) else None
     if not (seen and seen.number) or (policy.allow_new_cluster and reading.run.is_read_only):
         return state
     if known and known.cluster == seen.cluster and not policy.allow_new_cluster:
@@ -76,29 +76,20 @@ def without_members(state: State, names: Set[str]) -> State:
     return replace(state, cluster=state.cluster._replace(members=members))
 
 
-def describe_mismatch(state: State, policy: Policy, table: MemberTable | None) -> str | None:
-    """Return an error message if the observed cluster is not the stored one and a new cluster is not allowed."""
+def find_mismatch(state: State, policy: Policy, table: MemberTable | None) -> Finding | None:
+    """Return a fault if the observed cluster is not the stored one and a new cluster is not allowed."""
     known = state.cluster
     if policy.allow_new_cluster or not table or (known and _is_known_cluster(known, table)):
         return None
     if not known:
-        return _describe_unread_majority(table)
-    dropped = _find_dropped_majority(known, table)
-    if dropped:
-        return (
-            f"{abbreviate_names(dropped)} were most of the cluster that earlier runs saw, but are missing from the "
-            f"member list of {abbreviate_names(table.by_name)}. That list may have been forced or started afresh, "
-            "and the missing members may have the only copy of acknowledged writes. Keep their data. To go back "
-            f"to it, stop {abbreviate_names(table.by_name)} and start the missing members. To give it up, "
-            f"{ALLOW_NEW_CLUSTER_ONCE}"
-        )
-    return (
-        f"earlier runs saw a cluster with the members {abbreviate_names(known.members.values())}, but discovery "
-        f"now finds a new or different cluster, on {abbreviate_names(table.by_name)}. The old members may have "
-        "the only copy of the data. Add an old member that still has its disk to the source, and start that "
-        f"member. If it fails to start, stop {abbreviate_names(table.by_name)} until the old members run. "
-        f"To give up the old cluster, {ALLOW_NEW_CLUSTER_ONCE}"
-    )
+        return _find_unread_majority(table)
+    if dropped := _find_dropped_majority(known, table):
+        return _build_mismatch("state.new_cluster.dropped", dropped, table)
+    return _build_mismatch("state.new_cluster", known.members.values(), table)
+
+
+def _build_mismatch(template: str, old: Iterable[str], table: MemberTable) -> Finding:
+    return Finding.from_template(template, old=tuple(sorted(old)), new=tuple(sorted(table.by_name)))
 
 
 def with_known_fork(state: State, observation: Observation) -> Observation:
@@ -114,18 +105,12 @@ def with_known_fork(state: State, observation: Observation) -> Observation:
     return replace(observation, member_table=replace(table, blocker=first_blocker(blocker)))
 
 
-def _describe_unread_majority(table: MemberTable) -> str | None:
-    """Return a message if the listed nodes that do not respond outnumber the members of a cluster without an ID."""
+def _find_unread_majority(table: MemberTable) -> Finding | None:
+    """Return a fault if the listed nodes that do not respond outnumber the members of a cluster without an ID."""
     unread = table.missing.difference(table.foreign_nodes)
     if table.cluster_id is not None or not table.needs_leader or len(unread) <= len(table.entries):
         return None
-    members = abbreviate_names(table.by_name)
-    return (
-        f"no earlier run has stored this cluster, and its members ({members}) are fewer than the listed nodes that do "
-        f"not respond ({abbreviate_names(unread)}). Those nodes may be the real cluster, with the only copy of its "
-        f"data. If they have ever run, keep their data, stop {members}, and start them. If they are new servers, "
-        f"{ALLOW_NEW_CLUSTER_ONCE}"
-    )
+    return _build_mismatch("state.new_cluster.unread", unread, table)
 
 
 def _find_dropped_majority(known: KnownCluster, table: MemberTable) -> list[str]:

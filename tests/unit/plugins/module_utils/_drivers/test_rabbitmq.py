@@ -137,7 +137,8 @@ class Result:
     @property
     def text(self) -> str:
         reasons = (why.reason for why in self.observation.unreachable.values())
-        return "\n".join((*self.plan.blockers, *(action.detail for action in self.plan.actions), *reasons))
+        faults = (one.reason for one in self.plan.blockers)
+        return "\n".join((*faults, *(action.detail for action in self.plan.actions), *reasons))
 
 
 def planned(views: Views, *desired: str, partial: bool = False, stopping: str = "", **replies: Any) -> Result:

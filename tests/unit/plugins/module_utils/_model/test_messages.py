@@ -28,6 +28,10 @@ BUILT_IN = {"nodes", "keys", "is_stuck"}
 CONNECTION = {"evidence": ("10.0.0.4:9100",), "error": "the system's error", "alert": "unknown ca", "seconds": 5}
 EXAMPLES: dict[str, dict[str, Any]] = {
     "members": {"since": NOW - 900, "until": NOW + 7200, "restarted": ("chat@web1",), "note": "upgrade, ann"},
+    "members.lacks_links": {"peers": ("chat@web1", "chat@web2")},
+    "planner.silent_members": {"silent": ("chat@web1",)},
+    "planner.unconfirmed.stale": {"question": "chat.example.net A", "server": "10.0.0.53", "ttl": 30, "longest": 300},
+    "state.claimed.scheduled": {"by": "the schedule 'heal' has another version of this topology, which"},
     "stages": {**CONNECTION, "service": "epmd", "name": "chat.prod.svc.cluster.local"},
     **{f"stages.{key}": {"evidence": ("web4",)} for key in ("name_not_resolved", "dns_timeout")},
     "erlang": {
@@ -76,6 +80,8 @@ EXAMPLES: dict[str, dict[str, Any]] = {
     "state": {
         **{"since": NOW - 86400, "until": NOW + 29 * 86400, "by": "ann@laptop", "count": 2, "event": "node_down"},
         **{"extra": ("chat@web4",), "lacking": ("chat@web5",), "path": "/var/lib/selfheal/chat"},
+        **{"other": "'shop'", "command": "rm -r /var/lib/selfheal/shop", "old": ("kv1", "kv2"), "new": ("kv3",)},
+        **{"member": "chat@web2", "asked": "chat@web1", "verb": "prune"},
         **{"failure": "<the run's error>", "problem": "<the error>"},
     },
 }

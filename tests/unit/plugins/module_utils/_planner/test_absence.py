@@ -321,8 +321,8 @@ def test_empty_discovery_is_converged_only_with_allow_empty_and_no_members(obser
 
 
 def test_allow_empty_option_is_not_suggested_if_a_discovery_is_empty_because_of_errors() -> None:
-    (complete,) = plan(discovered(), FIVE, AT_ONCE, EXCLUSIVE).blockers
-    partial = plan(Discovery.partial([], ["a host has no address"]), FIVE, AT_ONCE, EXCLUSIVE).blockers
+    (complete,) = (one.cause for one in plan(discovered(), FIVE, AT_ONCE, EXCLUSIVE).blockers)
+    partial = [one.cause for one in plan(Discovery.partial([], ["no address"]), FIVE, AT_ONCE, EXCLUSIVE).blockers]
     assert "allow_empty" in complete
     assert "could not be read" in " ".join(partial)
     assert "allow_empty" not in " ".join(partial)

@@ -156,7 +156,11 @@ def test_member_stays_linked_for_exactly_the_handover(absence, reason):
 @pytest.mark.parametrize(
     ("seen", "absence", "reason"),
     [
-        (lettered("abx"), replace(WITH_STATE, claimed={"x": "another topology lists it"}), "claimed"),
+        (
+            lettered("abx"),
+            replace(WITH_STATE, claimed={"x": Refusal.from_template("state.claimed.scheduled")}),
+            "claimed",
+        ),
         (table("abx", is_self_managed=True), WITH_STATE, "out_of_scope"),
         (table("abx", blocker=Refusal("no leader", Reason.NO_QUORUM)), WITH_STATE, "no_quorum"),
         (
@@ -328,11 +332,11 @@ def test_plan_manages_the_listed_nodes_and_the_members_in_scope_or_all_without_a
     assert plan(listing("a"), lettered("axy"), replace(ANY_NAME, scope=scope), PAIRWISE).managed == set(managed)
 
 
-@pytest.mark.parametrize(("proof", "detail"), [("", "this run's proof"), ("an earlier proof", "an earlier proof")])
-def test_refusal_for_a_source_that_gives_samples_has_the_proof(proof, detail):
+@pytest.mark.parametrize(("proof", "detail"), [("", "pruning waits"), ("an earlier proof", "an earlier proof")])
+def test_refusal_for_a_source_that_gives_samples_has_any_stored_proof(proof, detail):
     discovery = replace(Discovery.partial([Node("a")], ["this run's proof"]), samples=True)
     (refusal,) = plan(discovery, lettered("ax"), ANY_NAME, PAIRWISE, absence=AbsenceEvidence(samples=proof)).refusals
-    assert (refusal.reason, refusal.detail) == ("samples", detail)
+    assert (refusal.reason, refusal.detail.startswith(detail)) == ("samples", True)
 
 
 def test_refusal_of_max_prune_mentions_earlier_prunes_only_if_there_are_any():

@@ -188,7 +188,7 @@ def test_planning_a_thousand_nodes_is_fast(rules, islands, connects) -> None:
 def test_plan_that_leaves_out_every_listed_node_has_a_blocker(states, include_not_ready, blocker) -> None:
     discovery = Discovery.complete([Node(node, state=state) for node, state in zip("ab", states, strict=True)])
     found = plan(discovery, lettered("ab"), dataclasses.replace(AT_ONCE, include_not_ready=include_not_ready), PAIRWISE)
-    assert "".join(text.partition(",")[0] for text in found.blockers) == blocker
+    assert "".join(one.cause.partition(",")[0] for one in found.blockers) == blocker
 
 
 @pytest.mark.parametrize(
@@ -199,4 +199,4 @@ def test_dns_name_with_an_address_family_that_no_node_uses_has_a_blocker(asked, 
     answers = tuple(DnsAnswerMetadata(f"app.test {kind}", "server", 0.0, 30.0) for kind in asked.split())
     discovery = dataclasses.replace(Discovery.complete([Node("a"), Node("b", "fd00::1")]), answers=answers)
     seen = Observation(lettered(running).views, {node: Unreachable("refused") for node in "ab" if node not in running})
-    assert "".join(text.rpartition(" ")[2] for text in plan(discovery, seen, AT_ONCE, PAIRWISE).blockers) == advice
+    assert "".join(one.cause.rpartition(" ")[2] for one in plan(discovery, seen, AT_ONCE, PAIRWISE).blockers) == advice

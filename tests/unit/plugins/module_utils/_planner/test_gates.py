@@ -42,9 +42,14 @@ def planned(gates: ChangeBlockers) -> Plan:
     ("gates", "reason"),
     [
         (replace(NO_STORED_STATE, paused="upgrade"), "paused"),
-        (replace(NO_STORED_STATE, pending_change="a removal"), "unknown"),
+        (replace(NO_STORED_STATE, pending_change=Refusal("a removal", Reason.UNKNOWN)), "unknown"),
         (
-            replace(NO_STORED_STATE, paused="upgrade", pending_change="a removal", recent_connects={name(6): 2}),
+            replace(
+                NO_STORED_STATE,
+                paused="upgrade",
+                pending_change=Refusal("a removal", Reason.UNKNOWN),
+                recent_connects={name(6): 2},
+            ),
             "paused",
         ),
     ],
@@ -84,9 +89,9 @@ def held(kind, node, operation=None, mesh="", is_due=False):
         ({"paused": "why"}, "paused", "paused", False),
         ({"out_of_reach": "why"}, None, "no_memory", False),
         ({"out_of_reach": "why", "is_mesh": False}, "no_memory", "no_memory", False),
-        ({"new_cluster": "why"}, "new_cluster", "new_cluster", False),
-        ({"table_maintenance": "why"}, "maintenance", "maintenance", True),
-        ({"pending_change": "why"}, "unknown", "unknown", True),
+        ({"new_cluster": Refusal("why", Reason.NEW_CLUSTER)}, "new_cluster", "new_cluster", False),
+        ({"table_maintenance": Refusal("why", Reason.MAINTENANCE)}, "maintenance", "maintenance", True),
+        ({"pending_change": Refusal("why", Reason.UNKNOWN)}, "unknown", "unknown", True),
         ({"recent_connects": {"x": 2}}, "unsteady", None, True),
         ({"withheld": WITHHELD}, "superseded", None, True),
         ({"withheld": WITHHELD, "is_mesh": False}, "superseded", None, True),
@@ -123,7 +128,7 @@ ANY_NAME = replace(AT_ONCE, scope=("*",))
 @pytest.mark.parametrize(
     ("gates", "expected"),
     [
-        ({"maintenance": {"p": "why"}}, {"p": "maintenance"}),
+        ({"maintenance": {"p": Refusal("why", Reason.MAINTENANCE)}}, {"p": "maintenance"}),
         ({"holds": held(PRUNE, "p")}, {"p": "held"}),
         ({"holds": held(PRUNE, "p", is_due=True)}, {"p": "prune"}),
         ({"holds": held(CONNECT, "x")}, {"x": "held"}),
@@ -211,7 +216,7 @@ def test_problems_of_the_table_are_blockers_and_its_broken_links_are_in_the_plan
     found = plan_table(
         "ab", table("ab", blocker=Refusal("no leader", Reason.NO_QUORUM), faults=(fault,), broken_links=(link,))
     )
-    assert (found.blockers, found.broken_links) == (("no leader", "one replica"), (link,))
+    assert ([one.cause for one in found.blockers], found.broken_links) == (["no leader", "one replica"], (link,))
 
 
 @pytest.mark.parametrize(

@@ -100,7 +100,7 @@ def test_fully_connected_nodes_are_not_converged_if_rabbitmq_manages_their_membe
     planned = plan(discovered(1, 2), with_tables(mesh((1, 2)), {2: RABBIT}), AT_ONCE, TRANSITIVE)
     assert not planned.actions
     assert not planned.converged
-    (reason,) = planned.blockers
+    (reason,) = (one.cause for one in planned.blockers)
     assert f"RabbitMQ keeps its own member table on {name(2)}" in reason
     # mesh_only would partition a RabbitMQ cluster, so it must not be advised there.
     assert "mesh_only" not in reason
@@ -135,7 +135,7 @@ def schema(members, running=None, **fields):
 )
 def test_nodes_of_a_shared_mnesia_schema_are_compared_with_the_source(views, fault) -> None:
     planned = plan(listing("abc"), lettered("abc", **views), AT_ONCE, PAIRWISE)
-    found = [one for one in planned.blockers if "partitioned" not in one]
+    found = [one.cause for one in planned.blockers if "partitioned" not in one.cause]
     assert [fault in one for one in found] == [True] * bool(fault)
 
 
@@ -200,7 +200,7 @@ def test_partitions_are_reported_for_each_member() -> None:
     }
     observation = with_tables(mesh((1, 2, 3, 4)), tables)
     planned = plan(discovered(1, 2, 3, 4), observation, AT_ONCE, TRANSITIVE)
-    first, *partitions = planned.blockers
+    first, *partitions = (one.cause for one in planned.blockers)
     assert f"RabbitMQ keeps its own member table on {name(1)}, {name(2)}, {name(3)};" in first
     assert partitions == [
         f"RabbitMQ on {name(1)} reports that it is partitioned from {name(2)}: {RABBITMQ.to_heal}",
@@ -237,4 +237,4 @@ def test_database_whose_nodes_run_apart_is_reported_as_partitioned() -> None:
         for node, other in ("ab", "ba")
     }
     found = plan(listing("ab"), lettered("ab", **views), AT_ONCE, PAIRWISE)
-    assert found.blockers == ("the database is partitioned into (a) and (b): to heal",)
+    assert [one.cause for one in found.blockers] == ["the database is partitioned into (a) and (b): to heal"]

@@ -33,4 +33,4 @@ def test_unused_address_family_is_reported_if_any_name_is_queried_for_both():
     answers = tuple(DnsAnswerMetadata(question, "ns", 0, 5) for question in ("a A", "a AAAA", "b A"))
     found = Discovery.complete([Node(name(1), "10.0.0.1"), Node("app@fd00::1", "fd00::1")]).derive(answers=answers)
     observation = Observation(mesh((1,)).views, {"app@fd00::1": Unreachable("connection refused")})
-    assert "config.types" in plan(found, observation, AT_ONCE, PAIRWISE).blockers[0]
+    assert "config.types" in plan(found, observation, AT_ONCE, PAIRWISE).blockers[0].cause

@@ -58,7 +58,13 @@ def rules(
 ) -> StopRules:
     readiness = ReplicationState(groups, drained=frozenset(drained))
     records = {name: f"{name} is in maintenance" for name in recorded}
-    return StopRules(observation.members, observation, readiness, Policy(**policy), records)
+    return StopRules(
+        observation.members,
+        observation,
+        readiness,
+        Policy(**policy),
+        {name: Refusal(why, Reason.MAINTENANCE) for name, why in records.items()},
+    )
 
 
 def reasons(decider: StopRules) -> dict[str, list[str]]:
@@ -174,7 +180,14 @@ def test_no_member_may_stop_during_a_partition() -> None:
 
 
 def test_no_member_may_stop_if_replica_status_is_unknown_or_a_change_is_pending() -> None:
-    decider = StopRules(HEALTHY.members, HEALTHY, ReplicationState(problem="timeout"), Policy(), {}, "a removal")
+    decider = StopRules(
+        HEALTHY.members,
+        HEALTHY,
+        ReplicationState(problem="timeout"),
+        Policy(),
+        {},
+        Refusal("a removal", Reason.UNKNOWN),
+    )
     assert reasons(decider) == {name: ["unknown", "no_answer"] for name in "abc"}
 
 

@@ -430,10 +430,14 @@ def test_pending_change_is_settled_only_if_the_rules_and_the_gates_allow_it(
     assert bool(read_gates(state, stages.rules, *inputs, {}, ()).pending_change) is blocks
 
 
-@pytest.mark.parametrize(("rules", "blocker"), [(TABLE_RULES, "a is in maintenance"), (MESH_RULES, None)])
+@pytest.mark.parametrize(
+    ("rules", "blocker"), [(TABLE_RULES, Refusal("in maintenance", Reason.MAINTENANCE)), (MESH_RULES, None)]
+)
 def test_maintenance_blocks_all_changes_only_in_a_table(rules, blocker) -> None:
     stages = Stages(rules)
-    stages.state.maintenance.describe_members = lambda _table: {name: f"{name} is in maintenance" for name in "ab"}
+    stages.state.maintenance.find_refusals = lambda _table: dict.fromkeys(
+        "ab", Refusal("in maintenance", Reason.MAINTENANCE)
+    )
     assert (
         read_gates(stages.state, rules, discovered(1), stages.record.observation, {}, ()).table_maintenance == blocker
     )

@@ -9,8 +9,13 @@ from itertools import combinations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import classify_connect_error
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import OUTSIDE_CODES, Code, Finding
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import (
+    OUTSIDE_CODES,
+    TABLE_BLOCKER,
+    Code,
+    Finding,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
@@ -27,6 +32,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.module_r
     info_result,
     membership_result,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
 from tests.harness.simulation.paths import blocked_path
 
@@ -69,8 +75,8 @@ def test_warnings_give_each_cause_once() -> None:
     frozen = Finding("it hangs", Code.UNRESPONSIVE, nodes=("kv3",))
     connect = Finding("it does not respond", Reason.NO_ANSWER, nodes=("kv3",), action=CONNECT)
     step = Finding.from_template("links.unreachable_from_both", nodes=("kv3",), observer="kv1", action=CONNECT)
-    fault = Finding("there is no leader", Code.CLUSTER_FAULT)
-    prune = Finding(fault.cause, Reason.NO_QUORUM, nodes=("kv4",), action=PRUNE)
+    fault = Finding("there is no leader", Code.CLUSTER_FAULT, facts=TABLE_BLOCKER)
+    prune = Finding(fault.cause, Reason.NO_QUORUM, nodes=("kv4",), action=PRUNE, facts=TABLE_BLOCKER)
     assert format_warnings("kv", [fault, connect, step, prune, frozen]) == [
         "topology 'kv': prune of kv4 refused (no_quorum): there is no leader",
         "topology 'kv': kv3 did not respond: it hangs",
@@ -144,3 +150,12 @@ def test_failed_discovery_is_a_finding_and_no_warning() -> None:
     record.discovery = Discovery.failed(["no such name"])
     assert [(one["code"], one["fatal"]) for one in info_result(record)["findings"]] == [("discovery_failed", True)]
     assert record.warnings == []
+
+
+@pytest.mark.parametrize(("template", "state"), [("port_closed", "down"), ("connect_timeout", "unreachable")])
+def test_warning_has_the_word_of_the_state(template: str, state: str) -> None:
+    why = Unreachable.from_template(f"stages.{template}", evidence=("10.0.0.2:4369",))
+    record = RunRecord("chat", False)
+    record.discovery, record.observation = Discovery.complete([Node("b")]), Observation({}, {"b": why})
+    assert record.nodes["b"].state == state
+    assert record.warnings[0].startswith(f"topology 'chat': b is {state}: ")

@@ -4,7 +4,7 @@
 """Tests how long the symptoms of a cluster with a member table may last."""
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, findings_with_code
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     RUNS,
@@ -31,7 +31,9 @@ def _examine(listed, states, refusals, faults=(), lag=0):
         Action(REFUSE, name, why, refused=CONNECT if name in listed else PRUNE) for name, why in refusals.items()
     )
     seen = Sighting(
-        Discovery.complete([*map(Node, listed)]), Observation({}, down, table), Plan((*actions,), blockers=faults)
+        Discovery.complete([*map(Node, listed)]),
+        Observation({}, down, table),
+        Plan((*actions,), blockers=findings_with_code(Code.CLUSTER_FAULT, *faults)),
     )
     record = RunRecord("kv", False)
     record.sightings, (record.discovery, record.observation, record.plan) = [seen], seen

@@ -113,7 +113,7 @@ def test_disconnected_not_ready_node_gives_verdict_not_whole_if_include_not_read
 def test_cluster_without_a_ready_node_is_not_whole(states, islands) -> None:
     discovery = Discovery.complete([Node(name(number), state=state) for number, state in enumerate(states, 1)])
     assert found(discovery, mesh(*islands)) == ("not_whole",)
-    (blocker,) = plan(discovery, mesh(*islands), AT_ONCE, EXCLUSIVE).blockers
+    (blocker,) = (one.cause for one in plan(discovery, mesh(*islands), AT_ONCE, EXCLUSIVE).blockers)
     assert ("include_not_ready" in blocker) == (NOT_READY in states)
 
 
@@ -172,4 +172,4 @@ def test_option_types_is_advised_only_if_one_address_family_is_unused(running, a
         {one: View(one, up - {one}) for one in up}, dict.fromkeys(discovery.names - up, Unreachable("refused"))
     )
     blockers = plan(discovery, observation, AT_ONCE, PAIRWISE).blockers
-    assert [text.partition("config.types to ")[2] for text in blockers] == advice
+    assert [one.cause.partition("config.types to ")[2] for one in blockers] == advice

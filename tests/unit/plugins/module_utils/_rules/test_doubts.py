@@ -29,7 +29,7 @@ def test_refusal_has_each_cause_and_each_entry_once_unless_it_is_accepted():
 def test_printed_variable_keeps_the_policy_and_accepts_all_doubts():
     advice, _, variables = describe_doubts(DOUBTS, ["slots:1"]).partition(" -e ")
     accepted = json.loads(*shlex.split(variables))["converge_policy_override"]["accept_loss"]
-    assert advice.endswith(" to policy.accept_loss, or run once, for this topology only, with")
+    assert " to policy.accept_loss, or run once, for this topology only" in advice
     assert (accepted[0], refuse_doubts(DOUBTS, accepted), describe_doubts(DOUBTS, accepted)) == ("slots:1", None, "")
 
 

@@ -8,11 +8,8 @@ import os
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.run_context import read_run_context
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import ALLOW_NEW_CLUSTER_ONCE
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.findings import format_warnings
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import removal_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.proposals import (
     ANSWER_VARIABLE,
@@ -25,8 +22,6 @@ from tests.harness.report.results import names, result
 GUEST, WAITING, REFUSED, SAMPLED, LISTED = NAMES = names(5)
 ONLY_CONVERGE = {"converge": "heal"}
 TEMPLATES = {**ONLY_CONVERGE, "remove": "heal remove", "pause": "heal pause", "rolling": "heal rolling"}
-COPY = 'in a copy of the template that has "Prompt on launch" for variables'
-PROMPT = 'in a template that has "Prompt on launch" for variables'
 
 
 @pytest.fixture(autouse=True)
@@ -114,49 +109,15 @@ def test_preview_proposes_nothing_if_a_name_is_not_an_unlisted_member(name):
 
 
 @pytest.mark.parametrize(
-    ("templates", "text", "ending"),
+    ("template", "advice"),
     [
-        (TEMPLATES, "name it in converge_remove", 'name it in the workflow "heal remove"'),
-        (ONLY_CONVERGE, "by name (converge_remove)", "(the workflow that remove in schedule_awx_operations adds)"),
-        (None, "name it in converge_remove", f"converge_remove, {PROMPT}"),
-        (TEMPLATES, "for one run (converge_policy_override)", f"(converge_policy_override, {COPY})"),
-        (TEMPLATES, "use force: true (or rolling_force)", f"(or rolling_force, {COPY})"),
-        (
-            TEMPLATES,
-            ALLOW_NEW_CLUSTER_ONCE,
-            f'variables {{"converge_policy_override": {{"allow_new_cluster": true}}}}, {COPY}',
-        ),
-        (TEMPLATES, "run pause with -e for=0.", 'with for=0 in the survey of the template "heal pause".'),
-        (
-            TEMPLATES,
-            "add -e rolling_skip=a.b,c. Or",
-            'rolling_skip=a.b,c in the survey of the template "heal rolling". Or',
-        ),
-        (None, "run pause with -e for=0", f'with the extra variables {{"for": "0"}}, {PROMPT}'),
+        ("state.claimed.edited", f'launch the workflow "heal remove" with the limit chat and the members {REFUSED}'),
+        ("planner.unconfirmed.stale", 'launch the workflow "heal remove"'),
+        ("state.new_cluster", 'launch a copy of the template "heal" with the limit chat and the extra variables {"c'),
+        ("members.wait_during_pause", 'launch the template "heal pause" with the limit chat and for=0 in the survey'),
     ],
 )
-def test_messages_of_modules_say_how_a_variable_reaches_a_job(templates, text, ending):
-    def fail(_request):
-        raise ClusterError(text)
-
-    request = CommandRequest({}, False, set(), context=read_run_context(launch(templates)))
-    returning = Command({}, lambda _request: ModuleResult({"refusal_causes": [{"detail": text}]}, [text]))
-    values, (warning,) = execute_command(returning, request).returned
-    assert warning.endswith(ending)
-    assert values["refusal_causes"][0]["detail"] == execute_command(Command({}, fail), request).problem == warning
-
-
-@pytest.mark.parametrize(
-    "text",
-    [
-        '{"converge_remove": ["a"], "converge_policy_override": {"drain": true}}',
-        "this run removes only the members that converge_remove names",
-        "converge_remove: 'a' is not a member",
-        "on that host, run ansible-playbook selfheal.cluster.pause -e for=2h",
-        "run mysql -e 'SHOW STATUS'",
-    ],
-)
-def test_data_and_commands_for_a_terminal_stay_as_they_are(text):
-    request = CommandRequest({}, False, set(), context=read_run_context(launch(TEMPLATES)))
-    command = Command({}, lambda _request: ModuleResult({"text": text}))
-    assert execute_command(command, request).returned.values == {"text": text}
+def test_messages_of_modules_name_the_template(template, advice):
+    found = Finding.from_template(template, nodes=(REFUSED,))
+    (warning,) = format_warnings("chat", [found], read_run_context(launch(TEMPLATES)))
+    assert advice in warning

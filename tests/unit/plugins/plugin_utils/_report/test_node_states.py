@@ -148,9 +148,9 @@ def test_message_on_a_silent_node_has_the_word_of_its_state_and_the_next_step(te
 
 
 def test_member_that_lacks_links_is_explained():
-    problem = {"code": "apart", "message": "it has no link to app@10.0.0.1"}
-    assert lines(chat(web(4, "apart", member=True, problem=problem)))[-1] == f"  {problem['message']}"
-    assert lines(chat(web(4, "apart", problem=problem)))[-1].endswith("web4  apart")
+    found = [finding_to_result(Finding.from_template("members.lacks_links", nodes=(NAMES[3],), peers=(NAMES[0],)))]
+    assert lines(chat(web(4, "apart", member=True), findings=found))[-1] == "  web4 has no link to web1."
+    assert lines(chat(web(4, "apart"), findings=found))[-1].endswith("web4  apart")
 
 
 @pytest.mark.parametrize(

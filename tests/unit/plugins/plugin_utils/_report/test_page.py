@@ -133,9 +133,7 @@ def test_html_report_lists_every_topology_worst_first() -> None:
         parse_result("whole", result([everyone])),
         parse_result("split10", result([everyone[:2], everyone[2:]])),
         parse_result("split9", result([everyone[:2], everyone[2:]])),
-        parse_result(
-            "failed", result([], status="failed", reasons=["403 Forbidden"], converged=False, failed=True, msg="no")
-        ),
+        parse_result("failed", result([], status="failed", converged=False, failed=True, msg="403 Forbidden")),
         parse_result("gone", {"unreachable": True, "msg": "No route to host"}),
         parse_result("never", {}),
     ]

@@ -42,5 +42,8 @@ def test_refusal_keeps_its_lines_and_its_command_although_the_run_failed_with_it
 
 
 def test_fault_that_causes_a_refusal_is_shown_whole_and_once() -> None:
-    mq = refusing("prune", "partitioned", COMMAND, reasons=["one", "two", "three", COMMAND])
+    blocker = {"code": "cluster_fault", "cause": COMMAND, "facts": {"is_table_blocker": True}}
+    refusal = {**blocker, "code": "partitioned", "action": "prune", "nodes": ["c"]}
+    faults = [{"code": "cluster_fault", "cause": one} for one in ("one", "two", "three")]
+    mq = refusing("prune", "partitioned", COMMAND, findings=[*faults, blocker, refusal])
     assert sum(COMMAND in line.text for line in format_report_table([mq])) == 1

@@ -210,8 +210,9 @@ def test_name_overrides_the_claim_from_before_an_edit(unedited):
     edited = unedited.edit()
     result = edited.converge(FOUR)
     assert (refusals(result), result["removable"]) == ({name(5): "claimed"}, [name(5)])
-    advice = "ends at 2027-01-15 09:00 UTC, unless that version runs again. To remove the member now, name it"
-    assert advice in result["refusal_causes"][0]["detail"]
+    (claim,) = (one for one in result["findings"] if one["code"] == "claimed")
+    assert "ends at 2027-01-15 09:00 UTC" in claim["message"]
+    assert claim["next_step"]["variables"] == {"converge_remove": name(5)}
     assert edited.remove(*result["removable"]) == [name(5)]
 
 

@@ -66,7 +66,7 @@ class Schedule:
 def find_unaware(file):
     state = file.open_state()
     cluster = state.pause.cluster
-    return list(find_unaware_schedules(cluster, cluster.describe(cluster.nodes), state.store, 3600, ()))
+    return list(find_unaware_schedules(cluster, cluster.describe(cluster.nodes), state.store, 3600, state.context))
 
 
 @pytest.mark.parametrize("first", ["status", "pause"])

@@ -118,7 +118,8 @@ def as_other_user(monkeypatch, tmp_path):
 def unaware(file, seconds=HOUR, inventories=("a b.yml",)):
     state = file.open_state()
     cluster = state.pause.cluster
-    found = find_unaware_schedules(cluster, cluster.describe(cluster.nodes), state.store, seconds, inventories)
+    context = state.context._replace(command="ansible-playbook -i 'a b.yml'" if inventories else "")
+    found = find_unaware_schedules(cluster, cluster.describe(cluster.nodes), state.store, seconds, context)
     return " ".join(f"{one.cause}. {one.remedy}" for one in found)
 
 
@@ -323,7 +324,7 @@ def test_pause_must_outlast_the_maintenance(tmp_path, monkeypatch):
     assert not unaware(File(tmp_path / "app.cluster.yml"))
     file = File(tmp_path / "app.cluster.yml", paused_until="2100-01-01T00:00:00Z", **EDIT)  # not installed
     refusal = unaware(file, HOUR + 1)
-    assert "`ansible-playbook -i 'a b.yml' selfheal.cluster.pause --limit chat -e for=3h`. To" in refusal
+    assert "`ansible-playbook -i 'a b.yml' --limit chat selfheal.cluster.pause -e for=3h`. To" in refusal
     assert "Its pause ends" not in refusal
     assert "run membership_pause with for: 2h" in unaware(file, inventories=())
     file.pause(HOUR - 1)

@@ -44,7 +44,8 @@ def record(state, *tables, policy=POLICY, is_read_only=False, stage=Stage.FINAL)
 
 
 def mismatch(state, seen, policy=POLICY):
-    return cluster.describe_mismatch(state, policy, seen)
+    found = cluster.find_mismatch(state, policy, seen)
+    return found and found.reason
 
 
 @pytest.mark.parametrize(
