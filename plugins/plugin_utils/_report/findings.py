@@ -153,10 +153,12 @@ def find_cluster_problems(result: TopologyResult) -> list[Finding]:
 
 def reason_problems(result: TopologyResult) -> Iterator[Message]:
     """Yield a message for each finding of ``find_cluster_problems``."""
+    has_override = any(one["reason"] == Reason.NEW_CLUSTER for one in result.data["overrides"])
     for number, one in enumerate(find_cluster_problems(result)):
         is_first_of_partial = one.code == Code.DISCOVERY_PARTIAL and not number
         text = f"the discovery is partial: {one.reason}" if is_first_of_partial else one.reason
-        yield describe(one, result) if one.template else Message(text)
+        message = describe(one, result) if one.template else Message(text)
+        yield message._replace(further=()) if has_override else message  # the footer has the command
 
 
 def apart_problems(result: TopologyResult) -> Iterator[Message]:

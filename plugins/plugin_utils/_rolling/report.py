@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The progress of the playbook ``rolling``: its table, its AWX artifacts, and how to resume it."""
 
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate, zip_longest
 from typing import Any
@@ -12,6 +11,7 @@ from ...module_utils._io.awx_job import AwxJob
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Reason
+lazy from ...module_utils._model.messages.renderer import format_option
 
 type Result = Mapping[str, Any]
 _HEADINGS = ("MEMBER", "HOST", "RESTARTED", "VERSION", "WAIT TO STOP", "WAIT TO RETURN", "OUTCOME")
@@ -108,8 +108,8 @@ class RollingProgress:
         names = [*self._plan["skip"], *done]
         if not names:
             return ""
-        variable = f"rolling_skip={','.join(names)}"
-        return variable if self._awx else f"-e {shlex.quote(variable)}"
+        skip = ",".join(names)
+        return f"rolling_skip={skip}" if self._awx else format_option({"rolling_skip": skip})
 
     def summarize_stop(self) -> str:
         """Return where the run has stopped, in a few words."""

@@ -168,7 +168,7 @@ def test_warnings_of_a_module_called_from_a_hook_are_shown(ansible: Ansible, tmp
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes, "app@127.0.0.99"), "on_verdict": "hook.yml"}})
         run = ansible.playbook(CONVERGE, "-i", file).ok()
-    assert "[WARNING]: topology 'chat': app@127.0.0.99 is " in run.text
+    assert "[WARNING]: topology 'chat': app@127.0.0.99 is down" in run.text
 
 
 def test_check_shows_problem_nodes_and_refused_prunes_when_display_ok_hosts_is_off(

@@ -6,6 +6,8 @@
 from typing import Any
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Finding
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.findings import finding_to_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import omitted_from_check_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import failed_task_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import (
@@ -47,3 +49,10 @@ def test_fault_that_causes_a_refusal_is_shown_whole_and_once() -> None:
     faults = [{"code": "cluster_fault", "cause": one} for one in ("one", "two", "three")]
     mq = refusing("prune", "partitioned", COMMAND, findings=[*faults, blocker, refusal])
     assert sum(COMMAND in line.text for line in format_report_table([mq])) == 1
+
+
+@pytest.mark.parametrize("overrides", [[], [{"reason": "new_cluster", "nodes": ["c"], "action": "connect"}]])
+def test_new_cluster_has_its_command_unless_the_footer_has_one(overrides: list[Any]) -> None:
+    fault = finding_to_result(Finding.from_template("state.new_cluster", old=("x",), new=("a", "b")))
+    shown = format_report_table([refusing("connect", "new_cluster", findings=[fault], overrides=overrides)])
+    assert sum('{"allow_new_cluster": true}' in line.text for line in shown) == (not overrides)
