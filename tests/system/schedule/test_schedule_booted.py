@@ -271,6 +271,7 @@ def test_dynamic_user_takes_over_the_state_that_root_has_used_before_the_first_r
 ) -> None:
     file = schedule.inventory(chat=topology_of_nodes(nodes))
     schedule.apply(schedule_systemd_start=False).ok()
+    schedule.ansible.environment["CHAT_COOKIE_FILE"] = f"{CONFIG_DIR}/CHAT_COOKIE.secret"
     schedule.ansible.playbook("selfheal.cluster.pause", "-i", str(file), "-e", "for=1h").ok()
     states = ("find", "/var/lib/selfheal-selfheal/", "-name", "state.json")
     (state,) = host.ok(*states).split()
