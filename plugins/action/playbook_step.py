@@ -23,7 +23,6 @@ from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.trial import wants_artifact
 from ..plugin_utils._report.writing import FILES_SPEC
 from ..plugin_utils._topology.caller import Caller, Kind
-lazy from ..plugin_utils._actions.unchanged_diff import print_unchanged_diff
 
 _COMMANDS = {"converge": membership.COMMAND, "read": membership_info.COMMAND}
 _SPEC = {
@@ -66,8 +65,6 @@ class ActionModule(ActionBase):
         self.register_host_variables({"converge_result": result, **private}, VariableLayer.EPHEMERAL_FACT)
         self.register_host_variables({}, VariableLayer.CACHEABLE_FACT)  # keeps the result out of the fact cache
         diff = {"diff": result["diff"]} if self._task.diff and "diff" in result else {}
-        if diff:
-            print_unchanged_diff(self._task, result)
         return {"changed": bool(result.get("changed")), **diff, "ansible_facts": {"converge_result": result}}
 
     def _run_all_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:

@@ -171,7 +171,7 @@ class ActionModule(ModuleAction):
         time.sleep(step.get("pause", 0))
         result = step.get("result", {})
         add_hosts(caller, [(arguments, result)])
-        if self._task.diff:
+        if self._task.diff and not caller.context.is_reported:  # the report has the same message
             print_unchanged_diff(self._task, result)
         self.register_host_variables(store_private_keys(result, caller.variables))
         ended = {"result": without_private_keys(result), "reported": result} if result else {}

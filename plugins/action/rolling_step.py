@@ -311,7 +311,7 @@ class ActionModule(ActionBase):
     def _describe_failure(self, key: str = "failed") -> Result:
         """Return the result of a failed step. Ansible prints its message twice, so the cause is only in the report."""
         message = add_topology_prefix(self._topology_name, self._progress.summarize_stop())
-        return {key: True, "msg": message, "shown": True}
+        return {key: True, "msg": message, "cause": "see the report above"}
 
     def _print_report(self) -> None:
         print_lines([TableLine(line) for line in self._format_report()])

@@ -30,8 +30,8 @@ from ansible.utils.display import Display
 from ..module_utils._private_api import print_only_warnings
 
 _PRINTED_WITH_V = ("display_skipped_hosts",)
-_ALREADY_SHOWN_KEY = "shown"
-"""The result key that marks a failure whose cause the task has already printed."""
+_ALREADY_SHOWN_KEY = "cause"
+"""The result key with which the collection's playbooks refer to a failure that their report has already printed."""
 
 
 class CallbackModule(Default):

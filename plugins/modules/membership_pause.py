@@ -82,8 +82,8 @@ msg:
   description: A message that describes the pause and the runs to which it applies.
   returned: success
   type: str
-  sample: "Topology 'chat' is paused: no changes are made until 2026-11-22 16:03 UTC (upgrade, ann). This applies to the
-    schedule 'heal-app' on admin1. A scheduled run last used this state at 2026-11-22 14:01 UTC."
+  sample: "Topology 'chat' is paused: no changes are made until 2026-11-22 16:03 UTC (upgrade, paused by ann). This
+    applies to the schedule 'heal-app' on admin1. A scheduled run last used this state at 2026-11-22 14:01 UTC."
 location:
   description: The directory or ConfigMap in which the pause is stored.
   returned: success
@@ -98,7 +98,7 @@ paused:
   description: The end time, reason and author of the pause, or V(none) if the topology is not paused.
   returned: success
   type: str
-  sample: no changes are made until 2026-11-22 16:03 UTC (upgrade, ann)
+  sample: no changes are made until 2026-11-22 16:03 UTC (upgrade, paused by ann)
 """
 
 import getpass
@@ -143,7 +143,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
     pause, user = None, _current_user(request.context.awx)
     if params["state"] == "present":
         if not params["for"]:
-            raise OptionError("for", "give the length of the pause, such as 2h, or 0 to end it")
+            raise OptionError("for", "give the length of the pause, or 0 to end it. For the playbook, add -e for=2h")
         seconds = parse_duration("for", params["for"], most=_MAX_PAUSE_SECONDS)
         if seconds:
             pause = Pause(state.store.clock().wall + seconds, str(request.mask_secrets(params["why"])), user)

@@ -293,7 +293,7 @@ def test_two_controllers_never_change_at_once_and_lose_no_pause_or_intent(memory
 def assert_has_the_state_of_the_fixture(memory):
     chat = open_state(parse_topology({"topology": "chat", "strategy": "static", "config": {"nodes": []}}), memory)
     assert chat.problems == []
-    assert "(upgrade, ops)" in chat.pause.pause_message()
+    assert "(upgrade, paused by ops)" in chat.pause.pause_message()
     assert chat.prune_budget.recently_pruned_nodes() == {"app@10.0.0.4"}
     assert [one["node"] for one in chat.run_log.read_recent_changes()] == ["app@10.0.0.4"]
 

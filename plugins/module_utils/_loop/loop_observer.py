@@ -67,11 +67,15 @@ class EventRelay:
         events, self._waiting = self._waiting, []
         if not (events and self._replicas):
             return
-        # A cause can differ between pods. A digest keeps names out of the state.
-        texts = (f"{one['event']} {one['node']} {one.get('after', '')}" for one in events)
-        keys = [hashlib.sha256(text.encode(errors="replace")).hexdigest()[:12] for text in texts]
-        for event in compress(events, self._replicas.claim_reports(keys)):
+        for event in compress(events, self._replicas.claim_reports(list(map(_digest, events)))):
             self._observer.record_event(event)
+
+
+def _digest(event: TimedEvent) -> str:
+    """Return a key that keeps names out of the state. It has a refusal's code, but no cause, which varies by pod."""
+    is_refusal = event["event"] in ("connect_refused", "prune_refused")
+    outcome = event["reason"].partition(":")[0] if is_refusal else event.get("after", "")
+    return hashlib.sha256(f"{event['event']} {event['node']} {outcome}".encode(errors="replace")).hexdigest()[:12]
 
 
 def longest_configured_wait(topology: Topology, lock_timeout: float) -> float:

@@ -239,9 +239,9 @@ class AbsenceCounter:
                 polls.sampled_until = distrusted_until
                 polls.proof = (
                     f"{one.name} and {other.name} were missing from the source alternately while both were running, so "
-                    "each answer of the source lists only some nodes. For a day after this was last seen, or four "
-                    "runs if they take longer, members are removed only by name. If every answer does list all nodes, "
-                    "set policy.absent_for: 0"
+                    "each answer of the source lists only some nodes. Make the source list all nodes in every answer. "
+                    "For a day after this was last seen, or four runs if they take longer, members are removed only "
+                    "by name (converge_remove)"
                 )
                 polls.returns.clear()
                 return

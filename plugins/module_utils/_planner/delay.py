@@ -65,6 +65,8 @@ def refuse_until_due(
         due=ceil(absence.clock(min(absence.last_poll_age, absence.cached_for) - wait)),
         runs=polls,
         gap=gap,
+        minutes=ceil(max(gap, needed / MIN_INTERVALS) / 60),  # unlike the gap, it is the same in each run
+        has_schedule=bool(absence.interval),
     )
     if observation.member_table:  # its rules may still refuse, so there is no promise
         entry = observation.member_table.by_name.get(name)

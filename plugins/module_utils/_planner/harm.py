@@ -95,7 +95,7 @@ def find_harm(baseline: Baseline, now: Observation, broken: Sequence[BrokenPath]
     absent = baseline.silent_members.union(step.node for step in baseline.steps if step.kind == PRUNE)
     stopped = [name for name in baseline.running if name not in absent and not _is_same_process(name, baseline, now)]
     if baseline.is_complete:
-        return harm._replace(doubt="the cluster was unharmed when the step had finished")
+        return harm._replace(doubt="the cluster still worked after that step")
     if not baseline.was_steady:
         return harm._replace(doubt="the mesh already lacked links before the step")
     if stopped:

@@ -19,6 +19,7 @@ from .._model.results import AwaitedNode, WaitStatus
 from .._planner.named_removals import find_members
 from .._results.nodes import find_missing_links
 from .._results.record import RunRecord
+from .._state.safeguards.pause import describe_reason
 from .._state.topology_state import TopologyState
 lazy from .._io.commands import renderer_for
 
@@ -101,7 +102,7 @@ class WaitReporter:
             return "", 0.0
         is_configured = pause.until == self._topology.paused_until
         template = "members.wait_during_paused_until" if is_configured else "members.wait_during_pause"
-        found = Finding.from_template(template, until=pause.until, note=", ".join(filter(None, (pause.why, pause.by))))
+        found = Finding.from_template(template, until=pause.until, note=describe_reason(pause))
         message = renderer_for(self._state.context, self._topology.name).message(found)
         return message, pause.until - self._state.store.clock().wall
 

@@ -4,7 +4,7 @@
 """Turns findings into a module's result and its warnings, and reads them back from a result for the reports."""
 
 import json
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
@@ -43,6 +43,21 @@ def group_findings(findings: Iterable[Finding]) -> list[Finding]:
         )
         for shared, group in groups.items()
     ]
+
+
+def sort_by_severity(findings: Iterable[Finding], faulty_nodes: Set[str]) -> list[Finding]:
+    """Put the cause of a failure or of the verdict first, and the notes and the removals that only wait last."""
+
+    def rank(one: Finding) -> int:
+        if one.is_fatal:
+            return 0
+        if one.code in (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT):
+            return 1
+        if not faulty_nodes.isdisjoint(one.nodes):
+            return 2 if is_about_unreachable_nodes(one) else 3
+        return 4 if one.action and one.code not in (Reason.NOT_YET, Reason.UNCONFIRMED) else 5
+
+    return sorted(findings, key=rank)
 
 
 def discovery_findings(discovery: Discovery) -> Iterator[Finding]:

@@ -40,6 +40,7 @@ from .findings import (
     group_findings,
     offer_removals,
     refusal_findings,
+    sort_by_severity,
     step_finding,
     unreachable_findings,
 )
@@ -369,7 +370,7 @@ class RunRecord:
 
     @property
     def findings(self) -> list[Finding]:
-        """All problems of the run and of the cluster's last observed state, grouped by cause."""
+        """All problems of the run and of the cluster's last observed state, grouped by cause, the worst first."""
         plan = self.plan or Plan()
         discovery = self.discovery or Discovery.complete(())  # a run that ended early has found no fault in the source
         table = self.observation.member_table
@@ -387,13 +388,14 @@ class RunRecord:
         keys, problems = self.removable_keys, (one.problem for one in self.nodes.values())
         refusals = refusal_findings(plan, keys) if is_observed else []
         unreachable = unreachable_findings(self.failures)
-        return [
+        grouped = [
             *group_findings(found),
             *(replace(one, is_fatal=not self.refused_by_name.isdisjoint(one.nodes)) for one in refusals),
             *offer_removals(group_findings(one for one in problems if one and one.code in _OF_NODES), keys),
             *group_findings(plan.broken_links),
             *(replace(one, is_fatal=self._is_unreachable_node_fatal) for one in unreachable),
         ]
+        return sort_by_severity(grouped, {name for name, one in self.nodes.items() if one.is_faulty})
 
     @property
     def removable_keys(self) -> dict[str, str]:

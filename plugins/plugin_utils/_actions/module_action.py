@@ -176,7 +176,7 @@ class ModuleAction(ActionBase):
             _warn_of_skipped_hooks(job.topology)
         if not self._task.no_log:
             print_debug_log(result)
-        if self._task.diff:
+        if self._task.diff and not job.context.is_reported:  # the report has the same message
             print_unchanged_diff(self._task, result)
         return result
 

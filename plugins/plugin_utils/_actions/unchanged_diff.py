@@ -21,4 +21,6 @@ def print_unchanged_diff(task: Task, result: Mapping[str, Any]) -> None:
     before = set(diff["before"].splitlines())
     for line in diff["after"].splitlines():
         if line not in before:
-            Display().display(make_printable(f"{diff['after_header']}: {line}"), color=C.COLOR_DIFF_LINES)
+            name, _separator, message = line.partition(": leaving: ")
+            text = message if message.startswith(f"{name} ") else line
+            Display().display(make_printable(f"{diff['after_header']}: {text}"), color=C.COLOR_DIFF_LINES)

@@ -17,7 +17,7 @@ from .vault import vault_options
 
 _MEMORY = "SELFHEAL_CLUSTER_MEMORY"
 _SELECTING = (
-    *(_MEMORY, "ANSIBLE_CONFIG", "ANSIBLE_VAULT_PASSWORD_FILE", "AWS_PROFILE", "AWS_REGION"),
+    *(_MEMORY, "ANSIBLE_CONFIG", "ANSIBLE_HOME", "ANSIBLE_VAULT_PASSWORD_FILE", "AWS_PROFILE", "AWS_REGION"),
     *("KUBECONFIG", "K8S_AUTH_CONTEXT", "K8S_AUTH_HOST", "K8S_AUTH_KUBECONFIG"),
 )
 """These may have been set for one command only. Each holds a path, a name or a URL."""
@@ -41,6 +41,8 @@ def with_command(run: RunContext, added: Mapping[str, str] | None = None) -> Run
         names = (_MEMORY,) if environment.get(_MEMORY, "").startswith("kubernetes:") else ()
     else:
         words += *vault_options(), *_login_options(), *own_variable_arguments()
+    if os.path.expanduser(environment.get("ANSIBLE_HOME", "")) == os.path.expanduser("~/.ansible"):
+        del environment["ANSIBLE_HOME"]  # the default
     values = {name: _LOGIN_IN_URL.sub("", environment[name]) for name in names if environment.get(name)}
     assignments = (f"{name}={shlex.quote(value)} " for name, value in values.items())
     return run._replace(command="".join(assignments) + shlex.join(words))

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from ...module_utils._io.text import make_printable, truncate
 from ...module_utils._model.findings import Code
-from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
+from ...module_utils._model.reasons import GOOD_STATES, STATE_UNKNOWN, Verdict
 from .details import problem_messages
 from .findings import Message, format_omitted
 from .lines import TableLine
@@ -77,9 +77,10 @@ def _fit(result: TopologyResult) -> tuple[str, list[Message]]:
             length += len(f". {one.text}")
     # The message of a finding with a template begins with the nodes' state.
     headed = {one.nodes for one in result.unreachable_findings if one.template}
-    summary = summarize_cluster(
-        result, omit={name for one in shown if tuple(one.nodes) in headed for name in one.nodes}
-    )
+    described = {name for one in shown if tuple(one.nodes) in headed for name in one.nodes}
+    # Otherwise the line would begin with the nodes that have the smaller problems.
+    if all(one["state"] in GOOD_STATES for name, one in result.nodes.items() if name not in described):
+        summary = summarize_cluster(result, omit=described)
     texts = [text.removesuffix(".") for text in (summary, *(one.text for one in shown)) if text]
     return truncate(". ".join(texts or [one.text for one in omitted[:1]]), _MAX_LINE_LENGTH), omitted
 

@@ -95,9 +95,23 @@ def refusal_problems(result: TopologyResult) -> Iterator[Message]:
         elif finding and not needs_subject(finding):
             yield describe(finding, result)
         else:
-            why = _explain_refusal(row, finding, result)
             subject = _name_refusal(row, is_again, shown, result)
-            yield why._replace(text=f"{subject}: {why.text}", nodes=names)
+            if why := _explain_refusal(row, finding, result):
+                subject = _name_fault(row, names, result) or subject
+                yield why._replace(text=f"{subject} ({row.reason}): {why.text}", nodes=names)
+            else:
+                yield Message(f"{subject}: {row.reason}", names)
+
+
+def _name_fault(row: ActionRow, names: Collection[str], result: TopologyResult) -> str:
+    """Return the state of nodes that a member table cannot take. It means more to the reader than the refused step."""
+    if row.action != "connect" or not result.keeps_table or row.reason == Reason.AWAITING_START:
+        return ""
+    states = {result.nodes[name]["state"] if name in result.nodes else "" for name in names}
+    shown = result.abbreviate_display_names(names)
+    if states == {NodeState.APART}:
+        return f"{shown} {'stays' if len(names) == 1 else 'stay'} apart"
+    return f"{shown} cannot be used" if states == {NodeState.UNUSABLE} else ""
 
 
 def _name_refusal(row: ActionRow, is_again: bool, shown: str, result: TopologyResult) -> str:
@@ -110,16 +124,15 @@ def _name_refusal(row: ActionRow, is_again: bool, shown: str, result: TopologyRe
     return f"{'waiting' if result.only_awaits_time(row) else 'refused'} to {row.verb.infinitive} {shown}"
 
 
-def _explain_refusal(row: ActionRow, finding: Finding | None, result: TopologyResult) -> Message:
-    """Return a refusal's code and explanation. A pause, a hold and a cluster's fault have their own messages."""
+def _explain_refusal(row: ActionRow, finding: Finding | None, result: TopologyResult) -> Message | None:
+    """Return a refusal's explanation. A pause, a hold and a cluster's fault have none, but their own messages."""
     has_notice = result.memory["paused"] if row.reason == Reason.PAUSED else row.reason == Reason.HELD
     if finding and finding.template and not has_notice:
-        message = describe(finding, result)
-        return message._replace(text=f"{row.reason}: {message.text}")
+        return describe(finding, result)
     if has_notice or not row.detail or (finding and finding.is_table_blocker):
-        return Message(row.reason)
+        return None
     first, *further = row.detail.split("\n")
-    return Message(f"{row.reason}: {first}", further=further)
+    return Message(first, further=further)
 
 
 def describe(finding: Finding, result: TopologyResult) -> Message:

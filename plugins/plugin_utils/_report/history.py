@@ -4,7 +4,7 @@
 """The recent changes and failures at the end of ``status``. A deploy takes one line, so that it hides nothing."""
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 
 from ...module_utils._io.text import make_printable, truncate
@@ -49,7 +49,10 @@ def history_lines(results: Sequence[TopologyResult], only_recent: bool = False) 
         yield from [TableLine("Recent changes and failures:")] if shown else ()
         yield from _point_to_earlier({result.topology: result for result, _events in rows[:-_SHOWN_LINES]})
     for result, events in shown:
-        text = _describe_series(events, result) if events[1:] else _describe_event(events[0], result)
+        # A former member has no known host. Then all lines have node names, so that the reader can match them.
+        nodes = {one["node"] for other, series in shown if other is result for one in series if one["node"]}
+        name = result.display_name if nodes <= result.nodes.keys() else result.member_name
+        text = _describe_series(events, result, name) if events[1:] else _describe_event(events[0], name)
         time = format_time(events[0]["time"], result.data["time"])
         yield TableLine(make_printable(f"  {time} {result.topology}: {text}"))
 
@@ -123,9 +126,9 @@ def _is_within(period: timedelta, earlier: str, later: str) -> bool:
         return False
 
 
-def _describe_event(event: PastEvent, result: TopologyResult) -> str:
+def _describe_event(event: PastEvent, name: Callable[[str], str]) -> str:
     kind, reason = event["event"], truncate(_reason(event), _MAX_REASON_LENGTH)
-    node, origin = result.display_name(event["node"] or ""), describe_origin(event)
+    node, origin = name(event["node"] or ""), describe_origin(event)
     if kind in (PAUSED, RESUMED):
         return f"was {kind} {reason}"
     if kind in _STEPS_IN_MESH and not event["operation"]:
@@ -140,14 +143,14 @@ def _describe_event(event: PastEvent, result: TopologyResult) -> str:
     return f"{what}: {reason}" if kind in _IN_PAST_TENSE else f'{what}. The report then was: "{reason}"'
 
 
-def _describe_series(events: Sequence[PastEvent], result: TopologyResult) -> str:
+def _describe_series(events: Sequence[PastEvent], result: TopologyResult, name: Callable[[str], str]) -> str:
     losses = list(filter(_is_loss, events))
     lost = {one["node"] for one in losses}
     outcomes: dict[str, list[str]] = {}
     for node, last in {one["node"]: one["event"] for one in events}.items():
         is_back = node in lost and last not in (LEFT, FAILED)
         outcomes.setdefault("left and came back" if is_back else last.removeprefix("member_"), []).append(node or "")
-    what = "; ".join(f"{result.abbreviate_display_names(nodes)} {word}" for word, nodes in outcomes.items())
+    what = "; ".join(f"{abbreviate_names(map(name, nodes))} {word}" for word, nodes in outcomes.items())
     causes = truncate("; ".join(dict.fromkeys(map(_reason, losses))), _MAX_REASON_LENGTH)
     end = events[-1]["time"]
     period = (

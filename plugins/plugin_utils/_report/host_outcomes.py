@@ -51,8 +51,7 @@ def failed_task_result(one: TopologyResult, criteria: Criteria | None) -> dict[s
         "unreachable" if is_unknown else "failed": True,
         # Ansible prints msg twice, as an error and in the fatal line, so the cause has its own key.
         "msg": f"topology {one.topology!r}: the {what} failed",
-        "cause": _summarize_failure(one),
-        "shown": True,  # tells the callback summary that the failure is already printed
+        "cause": _summarize_failure(one),  # with this key, the callback summary prints only the report
     }
 
 

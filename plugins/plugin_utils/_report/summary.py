@@ -3,15 +3,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Summarises the records of a topology's nodes in one line, which every report shows."""
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import Finding
+from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.plan import CONNECT, PRUNE
 from ...module_utils._model.reasons import NodeState, Operation, Verdict
 from .topology_result import UNDER_WAY, ActionRow, TopologyResult
-from .words import format_count, topology_status
+from .words import BAD, describe_outlook, format_count, topology_status
 lazy from ...module_utils._model.messages.renderer import PLAIN, Renderer
 
 _PREDICATES: dict[str, tuple[str, str]] = {
@@ -26,6 +28,7 @@ _PREDICATES: dict[str, tuple[str, str]] = {
     NodeState.GUEST: ("is a guest", "are guests"),
 }
 """What the summary reports about one node and about several, worst first."""
+_STILL_MEMBER = ("is not listed, but is still a member", "are not listed, but are still members")
 
 
 def format_headline(result: TopologyResult, would: bool = False) -> str:
@@ -52,7 +55,7 @@ def summarize_cluster(result: TopologyResult, would: bool = False, omit: Collect
 
 
 def describe_nodes(result: TopologyResult, would: bool = False, omit: Collection[str] = ()) -> list[str]:
-    """Return a clause for each state that needs attention, and for each kind of change that the run made.
+    """Return a clause for an outage, for each state that needs attention, and for each kind of change of the run.
 
     :param omit: the nodes whose states the caller reports itself.
     """
@@ -64,12 +67,27 @@ def describe_nodes(result: TopologyResult, would: bool = False, omit: Collection
     explained = {name for one in causes for name in one.nodes}
     groups[NodeState.UNUSABLE] = [name for name in groups.get(NodeState.UNUSABLE, ()) if name not in explained]
     headlines = (Renderer(result.display_name).headline(one) for one in causes)
-    states = (
-        f"{result.abbreviate_display_names(groups[key])} {forms[len(groups[key]) > 1]}"
-        for key, forms in _PREDICATES.items()
-        if groups.get(key)
-    )
-    return [*headlines, *states, *(describe_changes(result, would) if result.plan is None else ())]
+    states = (_describe_state(key, groups[key], result) for key in _PREDICATES if groups.get(key))
+    changes = describe_changes(result, would) if result.plan is None else ()
+    return [*_describe_outage(result), *headlines, *states, *changes]
+
+
+def _describe_outage(result: TopologyResult) -> Iterator[str]:
+    """Yield the outage of a member table, unless the verdict already names it."""
+    if result.table and result.verdict not in (Verdict.NO_QUORUM, Verdict.NO_NODE_ANSWERS):
+        outlook = describe_outlook(result.table)
+        yield from [outlook.label] if outlook.level == BAD else ()
+
+
+def _describe_state(state: str, names: Sequence[str], result: TopologyResult) -> str:
+    shown, forms = list(map(result.display_name, names)), _PREDICATES[state]
+    if state == NodeState.LEAVING:
+        users = Counter(map(result.display_name, result.nodes))  # a member's replacement can have the same name
+        shown = [f"the old {one}" if users[one] > 1 else one for one in shown]
+        is_complete = result.counts and result.counts.connected == result.counts.expected
+        if result.verdict == Verdict.NOT_WHOLE and is_complete and result.undesired_members.issuperset(names):
+            forms = _STILL_MEMBER  # nothing else in the line explains the verdict
+    return f"{abbreviate_names(shown)} {forms[len(names) > 1]}"
 
 
 def _find_causes(names: Sequence[str], result: TopologyResult) -> list[Finding]:
@@ -91,7 +109,7 @@ def describe_changes(result: TopologyResult, would: bool) -> Iterator[str]:
     for name, node in result.nodes.items():
         if node["action"] == PRUNE:
             groups.setdefault("would prune" if would else "pruned", []).append(name)
-        elif node["action"] == CONNECT:
+        elif node["action"] == CONNECT and not (result.plan and node["state"] == NodeState.DOWN):
             predicted = "would try to join" if name in result.unreachable else "would join"
             groups.setdefault(predicted if would else "joined", []).append(name)
     yield from (f"{verb} {result.abbreviate_display_names(groups[verb])}" for verb in sorted(groups))

@@ -160,7 +160,8 @@ class Report(NamedTuple):
     def promise(self) -> Promise | None:
         if "due" not in self.facts:
             return None
-        return Promise(math.ceil(self.facts["due"] / 60) * 60, self.facts["runs"], self.facts["gap"])  # as printed
+        due, gap = math.ceil(self.facts["due"] / 60) * 60, self.facts["minutes"] * 60  # as printed
+        return Promise(due, self.facts["runs"], gap)
 
 
 def parse_minute(text: str) -> float:

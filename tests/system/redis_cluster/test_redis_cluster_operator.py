@@ -172,7 +172,7 @@ def test_one_printed_command_removes_a_whole_shard(ansible: Ansible) -> None:
         write_cluster_file(ansible, cluster.topology(cluster, {}))
         ansible.playbook(*arguments).ok()
         write_cluster_file(ansible, cluster.topology([one for one in cluster if one not in shard], {}))
-        (command,) = re.findall("To remove .* run: ansible-playbook (.*)", ansible.playbook(*arguments).output)
+        (command,) = re.findall("To remove .* ansible-playbook (.*)", ansible.playbook(*arguments).output)
         with Writer(cluster) as writer:
             ansible.playbook(*shlex.split(command)).ok()
         assert (len(shard), len(cluster[1].lines()), writer.lost()) == (2, 4, [])

@@ -63,14 +63,14 @@ def test_status_shows_each_host_with_its_state_and_how_to_resume(ansible):
         )
         assert re.search(r" web1  member\n", shown), shown
         assert re.search(r" web4  down", shown), shown
-        (command,) = re.findall("To resume chat, run: ansible-playbook (.*)", shown)
+        (command,) = re.findall("To resume chat, run: .*ansible-playbook (.*)", shown)
         ansible.playbook(*shlex.split(command)).ok()
         assert "To resume" not in ansible.playbook(STATUS, "-i", "production").ok().stdout
 
 
 def test_commands_that_pause_and_status_print_resume_and_heal_the_cluster(ansible):
     def follow(shown, start):
-        (command,) = re.findall(f"^{start}, run: ansible-playbook (.*)", shown, re.MULTILINE)
+        (command,) = re.findall(f"^{start}, run: .*ansible-playbook (.*)", shown, re.MULTILINE)
         return ansible.playbook(*shlex.split(command)).ok().stdout
 
     with beams(2) as nodes:

@@ -157,7 +157,7 @@ def test_each_problem_is_printed_only_once(ansible: Ansible, tmp_path: Path, way
         topology = {**_topology(nodes[:2], "app@127.0.0.99"), "policy": NO_PRUNES}
         file = _inventory(tmp_path, {"chat": topology})
         run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
-    for fact in ("app@127.0.0.99 is down: ", f"refused to prune {nodes[2].name}: prune_off: "):
+    for fact in ("app@127.0.0.99 is down: ", f"refused to prune {nodes[2].name} (prune_off): "):
         assert run.output.count(fact) == 1, run.output
     assert " ".join(run.output.split()).count("A member also failed to connect") == 1
     assert "[WARNING]" not in run.output

@@ -100,7 +100,7 @@ def test_running_node_that_the_schedule_has_dropped_stays_until_the_printed_comm
         replaced, *staying = nodes
         assert re.search(WHOLE, copies.install(nodes[:3]))
         output = copies.install(staying)
-        assert f"refused to prune {replaced.name}: prune_live" in output
+        assert f"refused to prune {replaced.name} (prune_live)" in output
         assert f"converge_remove={replaced.name}" in output
         assert (is_whole(nodes), lost_links(nodes)) == (True, {})
 
@@ -115,7 +115,7 @@ def test_schedule_with_prune_live_removes_a_node_only_after_its_own_list_has_had
         copies.install(old, prune_live=True)
         assert f"another node list than this run: it left out {new.name}" in copies.by_hand(nodes).text
         for output in (scheduled_run(copies.schedule), copies.install(old, prune_live=True)):
-            assert f"refused to prune {new.name}: superseded" in output
+            assert f"refused to prune {new.name} (superseded)" in output
             assert "install the schedule again" in output
         assert (is_whole(nodes), lost_links(nodes)) == (True, {})
 
@@ -132,7 +132,7 @@ def test_schedule_does_not_add_again_the_node_that_a_colleague_has_removed(copie
         copies.install(nodes)
         copies.remove_as_printed(copies.by_hand(staying), removed)
         output = scheduled_run(copies.schedule)
-        assert f"refused to connect {removed.name}: superseded" in output
+        assert f"refused to connect {removed.name} (superseded)" in output
         assert "the schedule's node list may be old" in output
         assert (is_whole(staying), removed.peers()) == (True, frozenset())
 

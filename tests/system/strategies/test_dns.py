@@ -113,7 +113,7 @@ def test_nxdomain_fails_the_discovery(ns: Nameserver) -> None:
         found = read({**ns.config, "nameservers": [ns.spec, other.spec]})
     assert (found.status, found.nodes) == (FAILED, ())
     (reason,) = found.reasons
-    assert reason.startswith(f"DNS query {APP} A, AAAA: nameserver {ns.spec}, {other.spec}: NXDOMAIN: ")
+    assert reason.startswith(f"DNS query {APP} A, AAAA failed at nameserver {ns.spec}, {other.spec}: NXDOMAIN: ")
     assert reason.count("NXDOMAIN") == 1
 
 
@@ -138,7 +138,7 @@ def test_discovery_recovers_when_the_nameserver_restarts(ns: Nameserver) -> None
     ns.stop()
     found = read(ns.config)
     assert found.status == FAILED
-    assert f"nameserver {ns.spec}: UDP: Connection refused" in found.reasons[0]
+    assert f"nameserver {ns.spec}: Connection refused" in found.reasons[0]
     ns.start()
     assert hosts(read(ns.config)) == ["127.0.8.1", "127.0.8.2", "::1"]
 

@@ -77,7 +77,7 @@ def test_faulty_dns_response_fails_the_discovery_and_the_cause_is_reported(
     assert (found.status, found.nodes) == (FAILED, ())
     assert found.reasons[0].startswith(f"DNS query {APP} {'SRV' if strategy == 'dns_srv' else 'A'}")
     for text in found.reasons:
-        assert f": nameserver {ns.spec}: " in text
+        assert f" failed at nameserver {ns.spec}: " in text
         assert reason in text
     assert {transport for transport, _name, _rdtype in ns.queries} >= {"tcp" if tcp else "udp"}
 
@@ -115,7 +115,7 @@ def test_failure_of_one_record_type_makes_the_discovery_partial(fault: Fault) ->
         found = read({**ns.config, "timeout": timeout_of(fault)})
     assert (found.status, found.names) == (PARTIAL, {"app@127.0.8.1"})
     assert len(found.reasons) == 1
-    assert found.reasons[0].startswith(f"DNS query {APP} AAAA: nameserver {ns.spec}: ")
+    assert found.reasons[0].startswith(f"DNS query {APP} AAAA failed at nameserver {ns.spec}: ")
 
 
 def test_discovery_fails_if_one_record_type_fails_and_the_other_is_empty() -> None:
@@ -145,7 +145,7 @@ def test_failure_message_lists_the_error_of_every_nameserver() -> None:
         config = {"nameservers": [one.spec, two.spec], "types": ["A"], "timeout": MEDIUM_TIMEOUT}
         (reason,) = read(config).reasons
     assert f"nameserver {one.spec}: SERVFAIL: " in reason
-    assert f"; nameserver {two.spec}: UDP: no answer" in reason
+    assert f"; nameserver {two.spec}: no answer" in reason
 
 
 @pytest.mark.usefixtures("late_resends")
@@ -352,7 +352,7 @@ def test_nxdomain_for_only_one_record_type_suggests_the_types_option(answered: s
     assert (found.status, with_advice.status) == (PARTIAL, COMPLETE)
     assert found.names == with_advice.names
     (reason,) = found.reasons
-    assert reason.startswith(f"DNS query {APP} {denied}: nameserver {ns.spec}: NXDOMAIN: ")
+    assert reason.startswith(f"DNS query {APP} {denied} failed at nameserver {ns.spec}: NXDOMAIN: ")
     assert reason.endswith(f"config.types to [{answered}]")
 
 

@@ -126,7 +126,7 @@ def test_nxdomain_fails_the_discovery(ns: Nameserver) -> None:
     ns.remove(APP)
     found = read({"query": APP, **ns.config})
     assert (found.status, found.nodes) == (FAILED, ())
-    assert found.reasons[0].startswith(f"DNS query {APP} SRV: nameserver {ns.spec}: NXDOMAIN: ")
+    assert found.reasons[0].startswith(f"DNS query {APP} SRV failed at nameserver {ns.spec}: NXDOMAIN: ")
 
 
 def test_kubernetes_pod_with_several_ports_is_one_node(ns: Nameserver) -> None:

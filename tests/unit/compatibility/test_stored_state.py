@@ -93,7 +93,7 @@ def test_topologies_load_their_state_from_a_version_1_directory(tmp_path, monkey
     shutil.copytree(STATE, tmp_path / "state")
     chat, kv = (open_state(parse_topology(params), str(tmp_path / "state"), clock=lambda: NOW) for params in (CHAT, KV))
     assert (chat.problems, kv.problems) == ([], [])
-    assert str(chat.pause.pause_message()).endswith("until 2027-01-15 09:00 UTC (upgrade, ops)")
+    assert str(chat.pause.pause_message()).endswith("until 2027-01-15 09:00 UTC (upgrade, paused by ops)")
     assert chat.recorder.measure_absences(chat.store.clock().seconds).missing.keys() == {"app@10.0.0.3"}
     assert (chat.prune_budget.recently_pruned_nodes(), chat.run_log.verdict) == ({"app@10.0.0.4"}, "not_whole")
     assert [(change["event"], change["node"]) for change in chat.run_log.read_recent_changes()] == [

@@ -62,7 +62,8 @@ def build_display(table: MemberTableResult, display_names: Mapping[str, str]) ->
         if shard.primary in serving:
             unserved &= ~shard.slots
     primaries = {one["name"] for one in members if one["voter"]}
-    outage = "some slots are not served" if unserved and table["tolerance"] >= 0 else ""
+    loss = "no keys are served" if unserved == ALL_SLOTS else "some slots are not served"
+    outage = loss if unserved and table["tolerance"] >= 0 else ""
     return TableDisplay(
         ranks,
         cells,

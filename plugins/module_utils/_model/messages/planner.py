@@ -17,7 +17,10 @@ REMOVE: Playbook = Playbook("{is_stuck:!To remove {nodes} now}", "converge", {"c
 _CLEAR_HOLDS = Playbook("{until:?To try sooner}{until:!To end the hold}", "converge", {"converge_clear_holds": True})
 
 _LEFT = "{nodes} {since:?left {source} at {since:clock}}{since:!{nodes:is|are} not in {source}}"
-_AFTER_RUNS = "at {due:due}, after {runs} more {runs:run in|runs at least} {gap} s {runs:or later|apart}"
+_KEEP_RUNNING = (
+    "{has_schedule:?That needs a run}{has_schedule:!Run converge} every {minutes:minute|{minutes} minutes}"
+    "{has_schedule:! until {nodes:it is|they are} gone}"
+)
 _AFTER_DELAY = "{is_early:?unless it stops by itself, the member will also stay after the delay: }"
 _IN_SOURCE = "{source:?counting only {source}, }"
 _KEEP_STATE = "To keep one, give the task a name in the option topology, or set memory to a directory"
@@ -59,15 +62,16 @@ PLANNER = {
     # Removals that wait.
     "not_yet": Template(
         Reason.NOT_YET,
-        _LEFT
-        + "{has_stopped:? and stopped later}, and can be {is_mesh:?disconnected}{is_mesh:!removed} "
-        + _AFTER_RUNS,
+        _LEFT + "{has_stopped:? and stopped later}, and can be {is_mesh:?disconnected}{is_mesh:!removed} "
+        "after {due:due}",
+        _KEEP_RUNNING,
         step=Wait("due"),
     ),
     "not_yet.scheduled": Template(Reason.NOT_YET, _LEFT + ", and will be disconnected by {by:due}", step=Wait("by")),
     "not_yet.lost": Template(
         Reason.NOT_YET,
-        "{nodes} {nodes:is|are} declared lost{since:? since {since:clock}}, and can be removed " + _AFTER_RUNS,
+        "{nodes} {nodes:is|are} declared lost{since:? since {since:clock}}, and can be removed after {due:due}",
+        _KEEP_RUNNING,
         step=Wait("due"),
     ),
     "not_yet.paused": _about_step(Reason.NOT_YET, "the member stays for its delay, and until the pause ends: {pause}"),
@@ -76,7 +80,7 @@ PLANNER = {
         "the member has been absent for {missing:.0f} s of the {needed:.0f} s that policy.absent_for requires. This "
         "run keeps no state, so the absence timer restarts with each run",
         f"{_KEEP_STATE}. A loop also works, if its duration covers policy.absent_for and at least four discoveries. "
-        "If every answer of the source lists all nodes, set policy.absent_for: 0",
+        "Only if you accept that a brief gap in the source can remove a running member, set policy.absent_for: 0",
     ),
     "not_yet.cached": _about_step(
         Reason.NOT_YET, f"{_CACHED}. This run keeps no state for the next run", f"{_KEEP_STATE}. {_ONE_ANSWER}"

@@ -77,7 +77,7 @@ class Renderer:
         if not (template.headline and finding.nodes):
             return cause
         if cause and len(finding.evidence) > 1 and "{evidence}" in template.cause:
-            cause = f"for example, {cause}"
+            return f"{self.headline(finding)}. First error: {cause}"
         return ": ".join(filter(None, (self.headline(finding), cause)))
 
     def headline(self, finding: Finding) -> str:

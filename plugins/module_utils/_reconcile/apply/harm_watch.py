@@ -163,9 +163,10 @@ class HarmWatch:
             groups.setdefault(verb_for_action(step.kind, step.operation).infinitive, []).append(step.node)
         steps = " and ".join(f"{verb} {abbreviate_names(nodes)}" for verb, nodes in groups.items())
         if harm.doubt:
-            which = "an earlier run's step" if self._has_unknown_outcome is None else "the step"
-            cause = f"after {which} to {steps}, {harm.loss}. The step is not held, because {harm.doubt}"
-            record.add_finding(Finding(cause, Code.HARM_SUSPECTED, "look for another cause first"))
+            which = "an earlier run's step" if self._has_unknown_outcome is None else "this run's step"
+            cause = f"{harm.loss}. This followed {which} to {steps}, but may have another cause: {harm.doubt}"
+            remedy = "Healing continues. If the same step is followed by a loss again, pause the topology"
+            record.add_finding(Finding(cause, Code.HARM_SUSPECTED, remedy))
             return
         holds = self._holds.hold_steps(harm)
         problem = f"the step to {steps} did harm: {harm.loss}"

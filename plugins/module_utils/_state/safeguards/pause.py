@@ -90,7 +90,7 @@ class PauseSwitch:
         name = other.state.topology
         if name == self.cluster.topology.name:
             return other.pause
-        return other.pause._replace(by=f"{other.pause.by} for topology {name!r}, which has the same nodes".strip())
+        return other.pause._replace(by=f"{other.pause.by or 'a user'} for topology {name!r}, which has the same nodes")
 
     def describe_cluster(self, discovery: Discovery, observation: Observation) -> ClusterDescription:
         table = observation.member_table
@@ -118,4 +118,9 @@ def describe_pause(pause: Pause) -> str:
 
 def describe_end(pause: Pause) -> str:
     """Return the time at which a pause ends, with its reason and its author."""
-    return f"{format_utc(pause.until)} ({', '.join(filter(None, (pause.why, pause.by)))})"
+    return f"{format_utc(pause.until)} ({describe_reason(pause)})"
+
+
+def describe_reason(pause: Pause) -> str:
+    """Return why a pause was set, and by whom."""
+    return ", ".join(filter(None, (pause.why, pause.by and f"paused by {pause.by}")))

@@ -143,7 +143,7 @@ def query_nameserver(server: Nameserver, name: Name, rdtype: str, deadline: floa
             response, query = _query_with_edns_fallback(_query_over_udp, server, queries, deadline)
         except OSError as error:
             raise NameserverError(
-                f"UDP: {_describe_os_error(error, started)}: check that the server runs, and config.nameservers"
+                f"{_describe_os_error(error, started)} (UDP). Check that the nameserver runs and can be reached"
             ) from error
         if not response.flags & dns.flags.TC:
             return response

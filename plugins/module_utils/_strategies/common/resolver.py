@@ -49,7 +49,7 @@ _MAX_ALIASES = 16
 _ALIAS_LOOP = f"{_MAX_ALIASES} CNAMEs in a row: the aliases form a loop"
 _RCODE_ADVICE = {
     "NXDOMAIN": "the name does not exist; check its spelling and that it is fully qualified",
-    "REFUSED": "the nameserver refuses this machine's queries for the name; check config.nameservers",
+    "REFUSED": "the nameserver refuses this machine's queries; allow them, or name another in config.nameservers",
     "SERVFAIL": "the server could not resolve the name; check its log",
 }
 
@@ -223,7 +223,7 @@ def query_records(
             causes.setdefault(_describe_failures(rdtype, result, received), []).append(rdtype)
     return QueryResult(
         {rdtype: reply.answer for rdtype, reply in received.items()},
-        tuple(f"DNS query {text} {', '.join(rdtypes)}: {cause}" for cause, rdtypes in causes.items()),
+        tuple(f"DNS query {text} {', '.join(rdtypes)} failed at {cause}" for cause, rdtypes in causes.items()),
         text,
         received,
         deadline,

@@ -18,3 +18,8 @@ def test_command_has_no_credentials():
     added = {"K8S_AUTH_API_KEY": "hush", "AWS_SECRET_ACCESS_KEY": "hush", "K8S_AUTH_HOST": "https://ann:hush@api.test"}
     command = with_command(BY_HAND, added).command
     assert ("hush" in command, "K8S_AUTH_HOST=https://api.test" in command.split()) == (False, True)
+
+
+@pytest.mark.parametrize(("home", "is_printed"), [("/srv/ansible", True), ("~/.ansible", False)])
+def test_command_has_the_home_that_selects_the_default_state(home, is_printed):
+    assert ("ANSIBLE_HOME=" in with_command(BY_HAND, {"ANSIBLE_HOME": home}).command) == is_printed

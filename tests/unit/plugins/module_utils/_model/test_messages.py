@@ -61,7 +61,7 @@ EXAMPLES: dict[str, dict[str, Any]] = {
         **{"call": "ring:join/1", "option": "connect"},
     },
     "planner": {
-        **{"since": NOW - 120, "due": NOW + 180, "by": NOW + 240, "until": NOW + 3600, "runs": 3, "gap": 91},
+        **{"since": NOW - 120, "due": NOW + 180, "by": NOW + 240, "until": NOW + 3600, "minutes": 2},
         **{"source": "DNS", "seconds": 600, "missing": 20, "needed": 300, "window": "5 minutes", "confirmations": 2},
         **{
             "count": 2,

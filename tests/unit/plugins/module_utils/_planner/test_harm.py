@@ -129,7 +129,7 @@ def test_link_is_lost_if_neither_end_has_it_and_neither_has_left(now, lost):
         (before(), lettered("ab cx"), ""),
         (before(), lettered("ab c x"), "c may have restarted"),
         (before(running={"a": "", "b": "", "c": "1"}), replace(lettered("ab c"), incarnations={"c": "1"}), ""),
-        (before(is_complete=True), lettered("ab ac x"), "the cluster was unharmed"),
+        (before(is_complete=True), lettered("ab ac x"), "the cluster still worked"),
         (before(was_steady=False), lettered("ab ac x"), "the mesh already lacked links"),
         (before(), lettered("ab ac"), "x stopped"),
         (before(), replace(lettered("ab ac"), unreachable={"x": Unreachable("refused")}), "x stopped"),

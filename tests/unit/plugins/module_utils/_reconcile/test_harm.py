@@ -189,7 +189,7 @@ def test_loss_with_another_possible_cause_is_a_warning(tmp_path, fault, doubt):
     runs = connect_halfway(tmp_path)
     fault(runs.cluster)
     assert runs.converge([*MESH, X])["memory"]["holds"] == []
-    assert any(f"not held, because {doubt}" in text for text in runs.warnings), runs.warnings
+    assert any(f"may have another cause: {doubt}" in text for text in runs.warnings), runs.warnings
 
 
 def test_links_lost_to_a_broken_network_are_no_harm(tmp_path, monkeypatch):
@@ -224,7 +224,7 @@ def test_lost_data_holds_the_step_until_a_person_clears_it(tmp_path, monkeypatch
     runs, listed = Runs(tmp_path, Cluster(MESH, [X])), [*MESH, X]
     if not is_certain:
         assert runs.converge(listed)["memory"]["holds"] == []
-        assert any("2,999 keys were evicted. The step is not held" in text for text in runs.warnings)
+        assert any("2,999 keys were evicted. This followed" in text for text in runs.warnings)
         return
     assert "2,999 keys were evicted. The step is held until you have fixed the cause" in harm_of(runs, listed)
     runs.cluster.isolate(X)

@@ -64,7 +64,7 @@ def test_health_check_line_is_printable_and_limited_in_length() -> None:
     ("given", "expected"),
     [
         ({"unreachable": {NAMES[2]: "timed out"}}, f"{NAMES[2]} is down. no answer from {NAMES[2]}: timed out"),
-        ({"desired": NAMES[:2], "converged": False}, f"{NAMES[2]} is leaving"),
+        ({"desired": NAMES[:2], "converged": False}, f"{NAMES[2]} is not listed, but is still a member"),
         ({"status": "partial", "reasons": ["no address"]}, "the discovery is partial: no address"),
     ],
 )

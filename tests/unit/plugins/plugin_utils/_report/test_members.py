@@ -104,5 +104,5 @@ def test_report_has_a_specific_verb_for_every_membership_operation(operation) ->
 
 def test_quorum_line_counts_the_voters_if_they_are_not_the_listed_nodes() -> None:
     shown = lines(parse_result("kv", table_result([*HEALTHY, member(4, "dead")], desired=["kv1", "kv2", "kv3"])))
-    assert shown[0] == "kv: not whole: 3 of 3 connected; kv4 is leaving"
+    assert shown[0] == "kv: not whole: 3 of 3 connected; kv4 is not listed, but is still a member"
     assert shown[7].startswith("  3 of 4 voters running")

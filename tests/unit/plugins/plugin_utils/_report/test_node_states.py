@@ -82,7 +82,7 @@ def test_status_of_one_topology_has_the_verdict_the_source_and_the_nodes():
             chat(web(1, "apart"), web(2, "apart"), web(4, "down")),
             "1 of 4 connected; web4 is down; web1, web2 are apart",
         ),
-        (chat(web(4, "leaving", listed=False)), "3 of 3 connected; web4 is leaving"),
+        (chat(web(4, "leaving", listed=False)), "3 of 3 connected; web4 is not listed, but is still a member"),
         (chat(web(3, "down", host=None, pod="chat-2")), "3 of 4 connected; chat-2 is down"),
         (chat(web(3, "down", host="web4")), "3 of 4 connected; app@10.0.0.3 is down"),
         (converged(web(3, action="connect"), web(4, action="connect")), "4 of 4 connected; joined web3, web4"),

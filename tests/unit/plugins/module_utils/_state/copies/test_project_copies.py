@@ -302,7 +302,7 @@ def test_member_that_was_added_and_dropped_by_hand_leaves_at_the_promised_time(t
     runs = Copies(tmp_path, policy=DELAY)
     runs(SCHEDULE).converge(OLD)
     runs("laptop").converge(OLD | NEW)
-    assert "after 3 more runs at least 200 s apart" in detail(runs("laptop").converge(OLD))
+    assert "every 4 minutes" in detail(runs("laptop").converge(OLD))
     for _run in range(3):
         assert pruned(runs(SCHEDULE, 100).converge(OLD)) == []
         result = runs("laptop", 100).converge(OLD)

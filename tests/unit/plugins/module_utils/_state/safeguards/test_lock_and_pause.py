@@ -148,7 +148,7 @@ def test_paused_run_reports_but_changes_nothing(runs: Runs) -> None:
     result = runs.converge(names(1, 2, 3))
     assert refusals(result) == {name(3): "paused"}
     assert result["verdict"] == "split"
-    assert "until 2027-01-15 10:00 UTC (upgrade, ann)" in " ".join(runs.warnings)
+    assert "until 2027-01-15 10:00 UTC (upgrade, paused by ann)" in " ".join(runs.warnings)
     runs.clock.advance(7200)
     assert runs.converge(names(1, 2, 3))["connected"]
 
