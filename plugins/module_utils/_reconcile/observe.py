@@ -60,7 +60,7 @@ async def observe(job: Job, draft: Draft, reads_pauses: bool = True) -> Draft:
 
 
 async def observe_last_members(topology: Topology, driver: Driver, state: TopologyState) -> Observation:
-    """Query the members that this same source last listed, while it is down. Nothing is stored or planned from that."""
+    """Query the nodes that this same source last listed, while it is down. Nothing is stored or planned from that."""
     stored, cluster = state.store.state.last_members, state.pause.cluster
     # Only the listed nodes can show that another cluster file has the cluster of this state.
     may_be_foreign = cluster.reads_project and cluster.label and cluster.label not in state.store.state.files

@@ -90,7 +90,7 @@ class OutsideSince(NamedTuple):
 
 
 class LastMembers(NamedTuple):
-    """The members that a source last listed, a digest of that source and the driver, and the Unix time."""
+    """The nodes that a source last listed, a digest of that source and the driver, and the Unix time."""
 
     source: str
     nodes: tuple[Node, ...]

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from ..._model.graph import find_connected_groups
 from ..._model.member_table import RUNS
-from ..._model.nodes import COMPLETE, Discovery, Node, pod_of_node
+from ..._model.nodes import COMPLETE, TERMINATING, Discovery, Node, pod_of_node
 from ..._model.observation import Observation
 from ..._planner.candidates import prune_candidates
 from ..._planner.protection import update_aliases
@@ -141,7 +141,7 @@ def record_addresses(state: State, reading: ClusterReading) -> State:
 
 
 def record_last_members(state: State, reading: ClusterReading) -> State:
-    """Record how to reach the listed members, if the source is a service that can be down."""
+    """Record how to reach the listed nodes, also those that are down, if the source is a service that can be down."""
     discovery, members = reading.discovery, reading.observation.members
     is_live = any(one.is_generated for one in discovery.parts)
     if not (is_live and discovery.status == COMPLETE and (reading.has_listed_node_answered or not discovery.nodes)):
@@ -149,7 +149,7 @@ def record_last_members(state: State, reading: ClusterReading) -> State:
     nodes = (
         Node(one.name, one.address, port=one.port, port_is_hint=one.port_is_hint, scheme=one.scheme)
         for one in sorted(discovery.nodes, key=lambda one: one.name)
-        if one.name in members
+        if one.state != TERMINATING or one.name in members
     )
     old, new = state.last_members, LastMembers(reading.run.exact_source, tuple(nodes), reading.now.wall)
     is_current = old and old._replace(at=new.at) == new and abs(new.at - old.at) < _LAST_MEMBERS_RENEWAL

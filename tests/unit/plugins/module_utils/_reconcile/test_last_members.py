@@ -34,7 +34,7 @@ def queried(monkeypatch):
 @pytest.fixture
 def runs(tmp_path):
     made = HookedRuns(tmp_path, Cluster(NAMES), **DNS)
-    made.converge(Discovery.complete([*NODES, Node("app@never", state="not_ready")]).derive(is_generated=True))
+    made.converge(Discovery.complete([*NODES, Node("app@gone", state="terminating")]).derive(is_generated=True))
     return made
 
 
@@ -61,6 +61,17 @@ def test_lost_member_shows_and_moves_nothing_in_the_state(runs):
     result = inspect_in_outage(runs)
     assert [one["state"] for one in result["nodes"]] == ["member", "member", "unreachable"]
     assert replace(runs.open_state().store.state, gaps=before.gaps, schedule_gaps=before.schedule_gaps) == before
+
+
+@pytest.mark.parametrize("readiness", ["ready", "not_ready"])
+def test_node_that_was_down_before_the_outage_is_queried_and_is_not_called_down(runs, queried, readiness):
+    runs.cluster.isolate(C)
+    runs.cluster.alive.remove(C)
+    runs.converge(Discovery.complete([*NODES[:2], NODES[2]._replace(state=readiness)]).derive(is_generated=True))
+    queried.clear()
+    result = inspect_in_outage(runs)
+    assert {one["name"]: one["state"] for one in result["nodes"]} == {A: "member", B: "member", C: "unreachable"}
+    assert queried == [NODES]
 
 
 def test_converge_queries_no_node(runs, queried):
