@@ -71,6 +71,22 @@ def test_commands_list_and_heal_the_nodes_and_name_the_cause(tmp_path: Path, str
         assert is_whole(nodes[:2])
 
 
+@pytest.mark.runs("README.md", "selfheal.cluster.pause")
+def test_commands_pause_and_resume_and_the_callback_hides_the_banners(tmp_path: Path) -> None:
+    pause, resume = (shlex.split(line, comments=True) for line in _block("selfheal.cluster.pause").splitlines())
+    (callback,) = re.findall(r"`ANSIBLE_STDOUT_CALLBACK=(.+?)`", README.read_text())
+    converge = [*pause[:3], "selfheal.cluster.converge"]
+    with beams(2, basename="chat") as nodes, _project(tmp_path, nodes, "dns") as ansible:
+        ansible.run(*pause).ok()
+        ansible.run(*converge).ok()
+        assert nodes[0].peers() == set()
+        ansible.run(*resume).ok()
+        printed = ansible.run(*converge, ANSIBLE_STDOUT_CALLBACK=callback).ok().stdout
+        assert is_whole(nodes)
+    assert "chat: whole" in printed
+    assert "PLAY" not in printed
+
+
 @pytest.mark.parametrize(
     "call", [pytest.param(call, marks=pytest.mark.runs("README.md", call)) for call in ("roles:", "tasks:")]
 )
