@@ -75,6 +75,7 @@ sections:
     toctree:
       - glossary
       - values
+      - results
       - stability
       - porting
       - versions

@@ -21,7 +21,8 @@ description:
   - For Kubernetes, set O(strategy=kubernetes), O(config.namespace=prod) and O(config.service_name=chat).
   - For a fixed list, set O(strategy=static), and C(config.nodes) to a list of the hosts.
   - Give the cluster a name in O(topology), so that its runs keep the state that they need to prune a running node.
-  - Most plays need only two keys of the result, RV(nodes) and RV(verdict).
+  - Most plays need only two keys of the result. RV(verdict) is V(whole) for a healthy cluster. RV(nodes) has each
+    node's C(name), C(address), C(host), C(pod), C(listed), C(member), C(state), C(since), C(action) and C(problem).
   - The task can succeed although the cluster stays unhealthy. After a restart, set O(wait_timeout). To require a
     healthy cluster, set O(fail_on=[not_whole]).
 requirements:
@@ -47,9 +48,10 @@ options:
     type: dict
   fail_on:
     description:
-      - The values of RV(verdict) that fail the task, after all its work. V(not_whole) also matches a split cluster.
-        V(busy) matches a lock that another run held, and V(state_unusable) a lasting problem with O(memory). Check mode
-        tests the verdict before the predicted changes.
+      - The outcomes that fail the task, after all its work. The values are the verdicts V(discovery_failed),
+        V(no_node_answers), V(empty), V(partitioned), V(no_quorum), V(split), V(changing), V(not_whole) and V(whole),
+        V(busy) for another run's lock, and V(state_unusable) for a lasting problem with O(memory).
+      - V(not_whole) also matches a split cluster. Check mode tests the verdict before the predicted changes.
       - Without O(wait_timeout), the task always fails if the discovery fails or no node responds.
     type: list
     elements: str
@@ -134,6 +136,8 @@ notes:
     C(verdict_reasons) and C(views).
   - A failed task returns only C(msg), RV(verdict) and C(failed_on), unless the play can read more, as with C(rescue).
 seealso:
+  - ref: ansible_collections.selfheal.cluster.docsite.results
+    description: The keys inside RV(findings) and RV(events), and the types of events.
   - module: selfheal.cluster.membership_info
   - plugin: selfheal.cluster.nodes
     plugin_type: inventory
@@ -204,9 +208,8 @@ nodes:
   version_added: 4.0.0
   sample: [{name: chat@10.0.0.3, host: web3, state: member, action: connect, problem: null}]
 verdict:
-  description: The cluster's health after the run. It is the first that applies of V(discovery_failed),
-    V(no_node_answers), V(empty), V(partitioned), V(no_quorum), V(split), V(changing), V(not_whole) and V(whole), which
-    M(selfheal.cluster.membership_info) explains. It is null if the run ended before it read the cluster.
+  description: The cluster's health after the run. M(selfheal.cluster.membership_info) explains the values. It is
+    null if the run ended before it read the cluster.
   returned: always
   type: str
   sample: whole
@@ -252,7 +255,7 @@ pruned:
   sample: [{observer: chat@10.0.0.4, node: chat@10.0.0.4}]
 steps:
   description: The last 1,000 attempted changes. Steps of one C(stage) ran concurrently. C(state) is V(done), V(failed),
-    V(pending), V(unknown) or V(planned). See RV(selfheal.cluster.membership_info#module:plan) for C(operation).
+    V(pending), V(unknown) or V(planned). C(operation) is the change of a member table, such as V(promote), or null.
   returned: always
   type: list
   elements: dict
@@ -265,16 +268,6 @@ events:
   returned: always
   type: list
   elements: dict
-  contains:
-    before:
-      description: The previous verdict. Only with V(verdict_changed).
-      type: str
-    after:
-      description: The new verdict. Only with V(verdict_changed).
-      type: str
-    id:
-      description: A unique ID. Only with the types that start with V(member_), V(run_) or V(events_).
-      type: str
   sample: [{event: joined, node: chat@10.0.0.3}]
 waiting_events:
   description: How many events await the hook C(on_event).

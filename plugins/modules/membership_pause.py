@@ -90,12 +90,12 @@ location:
   type: str
   sample: kubernetes://ops/selfheal-state-chat
 folder:
-  description: The same as RV(location) if that is a directory, and otherwise V(none).
+  description: The same as RV(location) if that is a directory, and otherwise null.
   returned: success
   type: str
   sample: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
 paused:
-  description: The end time, reason and author of the pause, or V(none) if the topology is not paused.
+  description: The end time, reason and author of the pause, or null if the topology is not paused.
   returned: success
   type: str
   sample: no changes are made until 2026-11-22 16:03 UTC (upgrade, paused by ann)

@@ -40,7 +40,7 @@ def return_values(file: Path) -> dict[str, Any]:
         if link := re.fullmatch(_LINK, str(entry["description"]), re.DOTALL):
             shared = _own_return_values(PLUGINS / f"modules/{link[1]}.py")[link[2]]
             assert all(entry.get(part) == shared.get(part) for part in ("returned", "type", "elements")), key
-            returned[key] = shared | entry | {"contains": shared.get("contains", {}) | entry.get("contains", {})}
+            returned[key] = entry | {"sample": shared["sample"]}
     for note in yaml.safe_load(documentation(file)["DOCUMENTATION"]).get("notes", ()):
         if link := re.match(_SHARED_KEYS, note):
             shared = _own_return_values(PLUGINS / f"modules/{link[1]}.py")
@@ -54,15 +54,14 @@ def _own_return_values(file: Path) -> dict[str, Any]:
 
 
 def result_keys(file: Path) -> set[str]:
-    """Return the paths of a result's documented keys. The manual lists those that only one system uses."""
+    """Return the paths of a result's documented keys. The manual lists the keys inside those of ``membership_info``."""
     keys = set(_paths(return_values(file)))
-    if "table.members" in keys:
-        manual = "".join(page.read_text() for page in ROOT.glob("docs/docsite/rst/*.rst"))
-        for parent, entry in re.findall(
-            r"^Keys in the result's ``(table[\w.]*)``.*\n(?:.+\n)*\n((?:.+\n)+)", manual, re.M
-        ):
-            keys |= {parent, *(f"{parent}.{key}" for key in re.findall(r"^- ``(\w+)``", entry, re.M))}
-    return keys
+    manual = "".join(page.read_text() for page in ROOT.glob("docs/docsite/rst/*.rst"))
+    for parent, entry in re.findall(r"^Keys in the result's ``([\w.]+)``.*\n(?:.+\n)*\n((?:.+\n)+)", manual, re.M):
+        for path in ("history", "changes", "events") if parent == "history" else (parent,):
+            if path.partition(".")[0] in keys:
+                keys |= {path, *(f"{path}.{key}" for key in re.findall(r"^- ``(\w+)``", entry, re.M))}
+    return keys - {"changes.by"}
 
 
 def _paths(entries: Mapping[str, Any], prefix: str = "") -> Iterator[str]:

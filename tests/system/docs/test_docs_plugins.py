@@ -22,7 +22,8 @@ def _name(file: Path) -> str:
 
 
 LONGEST_PAGES = {
-    **{f"module {name}": 900 for name in ("membership", "membership_info", "nodes_info")},
+    **{f"module {name}": 900 for name in ("membership", "nodes_info")},
+    "module membership_info": 560,
     **{f"module {name}": 500 for name in ("maintenance", "membership_pause", "external_check", "state_copy")},
     "lookup nodes": 500,
 }

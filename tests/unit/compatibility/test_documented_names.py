@@ -10,7 +10,7 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import results
 
-from tests.harness.docs.reference import PLUGINS, documentation, result_keys, return_values
+from tests.harness.docs.reference import PLUGINS, documentation, result_keys
 from tests.harness.paths import ROOT
 
 
@@ -42,8 +42,10 @@ def _find_unused(texts, package):
 
 
 def test_every_documented_event_is_in_the_code():
-    lines = return_values(PLUGINS / "modules/membership.py")["events"]["contains"]["event"]["description"]
-    assert _find_unused((line.partition(" - ")[0] for line in lines), "module_utils") == []
+    hooks, keys = ((ROOT / f"docs/docsite/rst/{page}.rst").read_text() for page in ("hooks", "results"))
+    tables = hooks.partition("These events describe")[2].partition("The hook gets")[0] + keys.partition("have these")[2]
+    names = re.findall(r"\w+", " ".join(re.findall(r"^``[\w`, ]+?``  ", tables, re.MULTILINE)))
+    assert _find_unused((f"V({name})" for name in names), "module_utils") == []
     source = documentation(ROOT / "extensions/eda/plugins/event_source/membership.py")["DOCUMENTATION"]
     notes = (line for line in yaml.safe_load(source)["notes"] if line.startswith("C(event)"))
     assert _find_unused(notes, "plugin_utils/_events") == []
