@@ -134,7 +134,7 @@ notes:
     C(failed_on), C(islands), C(keeps_table), C(memory), C(not_ready), C(overrides), C(picture), C(reasons),
     C(refusal_causes), C(refused), C(removable), C(status), C(table), C(time), C(timings), C(unreachable_nodes),
     C(verdict_reasons) and C(views).
-  - A failed task returns only C(msg), RV(verdict) and C(failed_on), unless the play can read more, as with C(rescue).
+  - A failed task returns only C(msg), RV(verdict), C(failed_on) and its changes, unless the play can read more.
 seealso:
   - ref: ansible_collections.selfheal.cluster.docsite.results
     description: The keys inside RV(findings) and RV(events), and the types of events.

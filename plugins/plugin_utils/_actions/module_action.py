@@ -80,7 +80,8 @@ class ModuleAction(ActionBase):
         super().run(tmp, task_vars)
         result = self._run_task(Caller.of(self._task, task_vars or {}, self._templar, self.kind))
         if result.get("failed") and "verdict" in result and not _is_failure_read(self._task):
-            return {key: value for key, value in result.items() if key in _KEYS_OF_FAILURE}
+            changes = {key: result[key] for key in ("connected", "pruned") if result.get(key)}
+            return {key: value for key, value in result.items() if key in _KEYS_OF_FAILURE} | changes
         return without_private_keys(result) if self.kind is Kind.TASK and result.get("findings") else result
 
     def _run_task(self, caller: Caller) -> Result:

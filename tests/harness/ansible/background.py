@@ -103,7 +103,8 @@ class Run:
 
 @contextmanager
 def run(ansible: Ansible, options: dict[str, Any], packed: bool = False) -> Generator[Run]:
-    task = {MEMBERSHIP: options, **(AS_MODULE if packed else {})}
+    keeps_all_keys = {"register": "result", "failed_when": "result is failed"}
+    task = {MEMBERSHIP: options, **keeps_all_keys, **(AS_MODULE if packed else {})}
     playbook = ansible.home / "playbook.yml"
     playbook.write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
     with run_playbook(ansible, str(playbook), packed=packed) as running:

@@ -125,3 +125,14 @@ def test_failed_task_prints_its_cause_and_keeps_the_keys_that_the_play_can_read(
     assert nodes[0].name in printed
     assert sorted(run.results[-1]["result"].keys() - {"exception"}) == ["changed", "msg", "verdict"]
     assert len(printed) < 600
+
+
+def test_failed_task_prints_the_changes_that_it_has_made(ansible: Ansible) -> None:
+    with beams(3) as nodes:
+        nodes[2].kill()
+        write(ansible.home, {"chat": static_mesh(nodes)})
+        task = {MEMBERSHIP: {"topology": "chat", "fail_on": ["not_whole"]}, "run_once": True}
+        result = _play(ansible, nodes, {"tasks": [task]}).results[-1]["result"]
+        assert is_whole(nodes[:2])
+    assert [{one["node"], one["observer"]} for one in result["connected"]] == [{node.name for node in nodes[:2]}]
+    assert result.keys().isdisjoint(("nodes", "pruned"))
