@@ -135,7 +135,7 @@ def test_report_replaces_only_the_warnings_that_it_shows(code: Code, is_printed:
     record.record_outcomes(dict.fromkeys(planned.connects, Failed("no link", code)))
     # A code decides, even if the text looks like that of another finding.
     record.add_finding(Finding("the discovery is partial: it is not", Code.CLUSTER_RISK))
-    step, risk, _node = record.warnings
+    _node, step, risk = record.warnings
     assert warnings_beside_report("chat", membership_result(record), record.warnings) == [step] * is_printed + [risk]
 
 

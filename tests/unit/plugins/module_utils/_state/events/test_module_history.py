@@ -42,7 +42,7 @@ def test_history_has_each_pause_and_who_ended_it(call):
     for duration in ("0", "2h", "0", "0"):
         call(membership_pause, {"for": duration, "why": "db migration"})
     _heading, paused, resumed = (one.text for one in history_lines([parse_result("chat", call(membership_info))]))
-    assert re.search(rf"chat: was paused until .* UTC \(db migration, {getpass.getuser()}\)$", paused)
+    assert re.search(rf"chat: was paused until .* UTC \(db migration, paused by {getpass.getuser()}\)$", paused)
     assert resumed.endswith(f"chat: was resumed by {getpass.getuser()}")
 
 

@@ -152,7 +152,7 @@ def test_pause_of_release_1_5_opens_intact(tmp_path, edit):
     shutil.copytree(ROOT / "tests/unit/compatibility/state-paused", tmp_path / "home/selfheal.cluster")
     nodes = {f"app@127.0.0.{number}" for number in (1, 2, 3)}
     file = File(tmp_path / "app.cluster.yml", nodes, **edit)
-    assert "(upgrade, ann)" in file.converge(nodes)["memory"]["paused"]
+    assert "(upgrade, paused by ann)" in file.converge(nodes)["memory"]["paused"]
     assert file.is_paused
     file.pause(0)
     assert not file.is_paused
