@@ -1,3 +1,4 @@
+---
 minor_changes:
   - membership, membership_info - ``findings`` and the warnings begin with the cause of the verdict, which ``fail_on``
     quotes.
