@@ -10,7 +10,7 @@ bugfixes:
     membership - with ``wait_timeout``, a pause that outlasts the wait is reported at once, and the task fails once its
     node has responded for 30 seconds without joining. A wait that succeeds leaves no ``run_failed`` in the history.
 minor_changes:
-  - membership_info, status - if the source is down, the nodes that it last listed are still queried, and keep their hosts.
+  - membership_info, status - if the source is down, the nodes that it last listed are still queried.
 breaking_changes:
   - >-
     membership, membership_info, check - unready pods outside a mesh no longer leave the verdict ``whole``. A pod that was

@@ -16,13 +16,11 @@ from ...module_utils._config.sources import written_sources
 from ...module_utils._io.net import resolve_hosts
 from ...module_utils._model.addresses import canonical_ip, normalize_host
 from ...module_utils._model.endpoints import Endpoint, try_parse_endpoint
-from ...module_utils._model.reasons import Verdict
 from ...module_utils._model.results import NodeResult
 from .._inventory.machines import MAX_LOOKUPS, describe_machines, find_discovered_hosts
 from .._topology.batch import open_shared_file
 from .._topology.caller import Caller
 lazy from ...module_utils._model.machines import Identity, match_machines  # many inventories have only topologies
-lazy from .last_hosts import read_host, store_hosts  # many inventories need no look-up
 
 _LOOKUP_TIMEOUT = 2.0
 _LOOKUPS_LAST = 300.0
@@ -35,7 +33,7 @@ def add_hosts(caller: Caller, runs: Iterable[tuple[Mapping[str, Any], Mapping[st
 
     :param runs: the arguments and the result of each topology.
     """
-    variables, records = caller.variables, list[tuple[NodeResult, Mapping[str, Any]]]()
+    variables, records = caller.variables, list[NodeResult]()
     known = set(variables["groups"]["all"])
     for arguments, result in runs:
         strategies = (str(one.get("strategy")) for one in written_sources(arguments).values())
@@ -45,24 +43,14 @@ def add_hosts(caller: Caller, runs: Iterable[tuple[Mapping[str, Any], Mapping[st
                 # The source may read another inventory. A report can show its name, but a task would reach any machine.
                 is_usable = caller.is_in_our_playbook or record["host"] in known
                 record["host"] = (is_usable and record["host"]) or named.get(record["name"])
-                records += () if record["host"] else ((record, result),)
-    if not (records and (machines := describe_machines(variables["groups"]["all"], variables, caller.templar, True))):
-        return
-    matches, needed_lookups = _match([record for record, _result in records], machines)
-    to_store = {}
-    for (record, result), hosts in zip(records, matches, strict=True):
-        record["host"] = next(iter(hosts)) if len(hosts) == 1 else None
-        if result["verdict"] == Verdict.DISCOVERY_FAILED:
-            if not hosts and (last := read_host(result, record)) in machines:
-                record["host"] = last
-        elif needed_lookups and not variables.get("ansible_check_mode"):
-            to_store[id(result)] = result
-    for result in to_store.values():
-        store_hosts(result)
+                records += () if record["host"] else (record,)
+    if records and (machines := describe_machines(variables["groups"]["all"], variables, caller.templar, True)):
+        for record, hosts in zip(records, _match(records, machines), strict=True):
+            record["host"] = next(iter(hosts)) if len(hosts) == 1 else None
 
 
-def _match(records: list[NodeResult], described: Mapping[str, list[str]]) -> tuple[list[set[str]], bool]:
-    """Return the hosts that match each record, and whether a record matched none without a look-up of names."""
+def _match(records: list[NodeResult], described: Mapping[str, list[str]]) -> list[set[str]]:
+    """Return the hosts that match each record. Names are looked up only for a record that matches none without."""
     machines = {host: Identity(normalize_host(names[0]), (host, *names)) for host, names in described.items()}
     clues = [list(_list_clues(one)) for one in records]
     found = _match_clues(records, clues, machines, None)
@@ -72,7 +60,7 @@ def _match(records: list[NodeResult], described: Mapping[str, list[str]]) -> tup
         addresses = {ip for own in clues for clue in own[:1] for ip in resolved.get(clue.address, [clue.address])}
         own_names = {name: ips for name, ips in resolved.items() if not _is_service(ips & addresses)}
         found = [old or new for old, new in zip(found, _match_clues(records, clues, machines, own_names), strict=True)]
-    return [set.intersection(*hosts) if hosts else set() for hosts in found], bool(unmatched)
+    return [set.intersection(*hosts) if hosts else set() for hosts in found]
 
 
 def _list_clues(record: NodeResult) -> Iterator[Identity]:

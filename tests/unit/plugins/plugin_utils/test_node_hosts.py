@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests which inventory host a node's record gets, and which names are looked up for that."""
 
-import os
 import socket
 import threading
 from types import SimpleNamespace
@@ -38,13 +37,13 @@ def dns(monkeypatch, tmp_path):
     return server
 
 
-def hosts_of(inventory, *nodes, strategy="dns", groups=None, is_report=False, **result):
+def hosts_of(inventory, *nodes, strategy="dns", groups=None, is_report=False):
     variables = {
         "groups": {"all": list(inventory), **(groups or {})},
         "hostvars": SimpleNamespace(raw_get=inventory.get),
     }
     records = [{"address": None, "host": None, "pod": None, "listed": True, **one} for one in nodes]
-    runs = [({"topology": "chat", "strategy": strategy}, {"verdict": "whole", "nodes": records, **result})]
+    runs = [({"topology": "chat", "strategy": strategy}, {"verdict": "whole", "nodes": records})]
     node_hosts.add_hosts(SimpleNamespace(variables=variables, templar=Templar(), is_in_our_playbook=is_report), runs)
     return [one["host"] for one in records]
 
@@ -167,42 +166,3 @@ def test_dead_resolver_delays_a_run_once(monkeypatch):
     finally:
         is_over.set()
     assert len(queries) == 2
-
-
-@pytest.fixture
-def in_outage(dns, tmp_path, monkeypatch):
-    """Match web2 through DNS, and return a function that matches a node in a later run, without DNS."""
-    memory = {"folder": str(tmp_path)}
-    dns.records["web2"] = ["10.0.0.2"]
-    assert hosts_of({"web2": {}}, NODE, memory=memory) == ["web2"]
-    dns.records.clear()
-    (tmp_path / "later").mkdir()
-    monkeypatch.setattr(C, "DEFAULT_LOCAL_TMP", str(tmp_path / "later"))
-    return lambda inventory, node=NODE, verdict="discovery_failed": hosts_of(
-        inventory, node, memory=memory, verdict=verdict
-    )[0]
-
-
-def test_node_keeps_its_host_while_dns_is_down(in_outage):
-    assert [in_outage({"web2": {}}) for _run in range(2)] == ["web2", "web2"]
-
-
-def test_last_host_is_not_used_if_anything_has_changed(in_outage):
-    assert in_outage({"web3": {}}) is None
-    assert in_outage({"web2": {}}, {**NODE, "address": "10.0.0.9"}) is None
-    assert in_outage({"web2": {}, "web3": AT_NODE}) == "web3"
-    assert in_outage({"web2": {}, "web3": AT_NODE, "web4": AT_NODE}) is None
-
-
-def test_last_host_is_not_used_while_the_source_works_nor_afterwards(in_outage):
-    assert [in_outage({"web2": {}}, verdict=one) for one in ("not_whole", "discovery_failed")] == [None, None]
-
-
-@pytest.mark.parametrize("content", [None, "{", "[]", '{"chat@10.0.0.2 10.0.0.2": []}'])
-def test_old_or_damaged_file_gives_no_host(in_outage, tmp_path, content):
-    file = tmp_path / "hosts.json"
-    if content:
-        file.write_text(content)
-    else:
-        os.utime(file, (0, file.stat().st_mtime - 25 * 3600))
-    assert in_outage({"web2": {}}) is None
