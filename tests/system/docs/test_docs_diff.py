@@ -106,6 +106,13 @@ def test_page_starts_a_node_writes_a_backend_and_previews_a_run(ansible: Ansible
         (home / "main.cfg").write_text(f"{settings}  bind {nodes[0].address}:4001\n  default_backend chat\n")
         subprocess.run(["haproxy", "-c", "-q", "-f", home / "main.cfg", "-f", backend], check=True)
 
+        plays = yaml.safe_load(files(page)["start.yml"])
+        down = "{{ cluster.nodes | selectattr('state', 'eq', 'down') | selectattr('host') }}"
+        plays[0]["tasks"][1] |= {"delegate_to": "{{ item.host }}", "loop": down, "run_once": True}
+        (home / "delegated.yml").write_text(yaml.safe_dump(plays))
+        play("delegated.yml").ok()
+        assert _started(home) == [f"{HOSTS[1]} chat"]
+
         for node in nodes:
             node.kill()
         assert _first_read(play("balance.yml"))["verdict"] == "no_node_answers"
