@@ -105,6 +105,7 @@ ETCD = (
         "system/rolling/test_rolling.py",
         "member_that_does_not_return_stops_the_rolling_restart_and_stays_in_maintenance",
         "two_concurrent_rolling_restarts_stop_only_one_member_at_a_time",
+        "last_member_that_forces_a_new_cluster_fails_the_run",
     ),
     *_tests(
         "system/etcd/test_etcd_tolerance.py",
@@ -139,6 +140,9 @@ SCHEDULES = (
 RUNS = (
     "system/runs/test_upgrade_in_place.py",
     *_tests("system/docs/test_docs_quickstart.py", "quick_start_prints_the_documented_output"),
+    *_tests("system/docs/test_docs_diff.py", "page_starts_a_node_writes_a_backend_and_previews_a_run"),
+    *_tests("system/plugins/test_changed_and_failed.py", "merged_island_and_pruned_node_notify_their_hosts"),
+    *_tests("system/reports/test_printed_commands.py", "command_in_a_modules_finding_removes_the_member"),
     *_tests("system/runs/test_loop.py", "loop_handles_discovery_changes_and_failures_without_reconnecting"),
     *_tests("system/runs/test_loop_watch.py", "failed_list_request_after_a_watch_event_prunes_nothing"),
     *_tests("system/plugins/test_secrets.py", "playbook_and_inventory_do_not_leak_secrets"),
@@ -164,6 +168,7 @@ RUNS = (
     ),
 )
 SOURCES = (
+    "system/kubernetes/test_crashing_pods.py",
     "faults/test_dns.py",
     "faults/test_kubernetes.py",
     "faults/test_memory.py",
@@ -182,6 +187,7 @@ SOURCES = (
     *_tests("system/strategies/test_extra_sources_mesh.py", "failing_source_stops_removals_but_no_join"),
 )
 ERLANG = (
+    "system/erlang/test_node_states.py",
     *_tests(
         "system/erlang/test_converge_erlang.py",
         "several_live_nodes_are_pruned_at_once",

@@ -165,8 +165,8 @@ def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(
     dead.kill()
     wait_down(staying, dead)
     result = converge_to(three_members)
-    assert outcome(result) == (False, True, {})
-    assert list(result["unreachable_nodes"]) == [dead.name]
+    assert outcome(result) == (False, False, {})
+    assert [one["name"] for one in result["nodes"] if one["state"] == "down"] == [dead.name]
     assert all(dead.name in node.known() for node in staying)
     predicted = converge_to(staying, check=True)
     result = converge_to(staying)

@@ -80,7 +80,7 @@ def test_cookie_that_yaml_turned_into_a_number_is_rejected_with_advice(ansible: 
     options = static(nodes[0].name, driver_config={"cookie": 0o1234567, "port": nodes[0].port})
     run = ansible.task("selfheal.cluster.membership_info", **options)
     assert run.code != 0
-    assert "quote it" in run.text
+    assert "Quote it" in run.text
     assert "cookie rejected" not in run.text
 
 

@@ -6,7 +6,9 @@
 from dataclasses import replace
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Refusal
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.delay import refuse_until_due
 
 from tests.harness.planner import plan
@@ -14,6 +16,7 @@ from tests.harness.planner import plan
 from .plans import AT_ONCE, EXCLUSIVE, discovered, mesh, name, table
 
 GONE = name(5)
+STALE = Refusal("the answer may be stale", Reason.UNCONFIRMED)
 DELAY = {"absent_for": 300.0, "absent_for_live": 300.0}
 
 
@@ -36,10 +39,10 @@ def decide(policy=None, queries=2, **evidence):
         pytest.param({"omissions": {GONE: 2}, "queries": 1}, "unconfirmed", id="the second query can still veto"),
         pytest.param({"omissions": None}, "prune", id="no cache"),
         pytest.param({"policy": DELAY, "missing": {GONE: 300.0}}, "prune", id="completed delay"),
-        pytest.param({"policy": DELAY, "missing": {GONE: 300.0}, "stale": "old"}, "unconfirmed", id="stale"),
+        pytest.param({"policy": DELAY, "missing": {GONE: 300.0}, "stale": STALE}, "unconfirmed", id="stale"),
         pytest.param({"samples": "differ", "omissions": None}, "samples", id="samples"),
         pytest.param({"samples": "differ", "policy": {"remove": (GONE,)}}, "prune", id="named despite samples"),
-        pytest.param({"policy": {**DELAY, "remove": (GONE,)}, "stale": "old"}, "prune", id="named"),
+        pytest.param({"policy": {**DELAY, "remove": (GONE,)}, "stale": STALE}, "prune", id="named"),
         pytest.param({"no_timers": "the state is temporary"}, "no_memory", id="temporary state"),
         pytest.param({"clock": None}, "not_yet", id="no state"),
     ],

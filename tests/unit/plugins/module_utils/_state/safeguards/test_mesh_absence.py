@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which polls count towards a member's absence, and what starts the count again."""
 
+import time
 from dataclasses import replace
 
 import pytest
@@ -215,7 +216,8 @@ def test_summary_shows_the_missing_members_and_whether_a_schedule_runs(tmp_path,
 
 
 def test_refusal_can_name_the_time_at_which_the_absence_began(tmp_path):
-    assert "07:59" in read_evidence(Polls(tmp_path).open_state()).clock(60)
+    began = read_evidence(Polls(tmp_path).open_state()).clock(60)
+    assert time.strftime("%H:%M", time.gmtime(began)) == "07:59"
 
 
 def test_removal_is_forgotten_when_the_source_lists_the_node_again(tmp_path):
