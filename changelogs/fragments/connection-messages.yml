@@ -4,7 +4,7 @@
 minor_changes:
   - >-
     The messages on failed connections are shorter, and begin with the node and its problem, as in ``web3 has the wrong
-    cookie``. In ``findings``, their ``evidence`` is the address, and ``facts`` has the rest.
+    cookie``. In ``findings``, their ``evidence`` is the address.
   - >-
     erlang - A refusal for ``no_path`` groups the broken paths, as in ``web1, web2 cannot reach web3, web4 on port
     4369``.

@@ -13,6 +13,6 @@ breaking_changes:
     ``run_once`` to the task that notifies it.
   - >-
     membership, membership_info - a failed task prints its cause instead of its whole result. It returns only ``msg``,
-    ``verdict``, ``failed_on`` and its changes, unless its play can read the result, as with ``ignore_errors`` and ``register``,
-    ``failed_when``, ``until`` or ``rescue``. If a later play or a callback needs the other keys, ``register`` the task
-    in a block that has an ``always`` section.
+    ``verdict``, ``failed_on`` and its changes, unless its play can read the result, as with ``failed_when``,
+    ``until``, ``rescue``, or ``ignore_errors`` and ``register``. If a later play or a callback needs the other keys,
+    ``register`` the task in a block that has an ``always`` section.
