@@ -51,6 +51,7 @@ class NodeRecord(NamedTuple):
     ``island``: the number of the node's group of linked nodes, if it is in one.
     ``defect``: why the node is not a working member, whether or not it should be one.
     ``outsider``: for a node that is neither ready nor a working member, how long that has lasted.
+    ``is_down``: whether the state is ``down``, or would be without the node's maintenance.
     """
 
     name: str
@@ -65,6 +66,7 @@ class NodeRecord(NamedTuple):
     island: int | None = None
     defect: Finding | None = None
     outsider: Outsider | None = None
+    is_down: bool = False
 
     @property
     def is_ready(self) -> bool:
@@ -101,12 +103,13 @@ def build_records(
         node = cluster.gather_facts(name)
         health = cluster.find_health(node)
         status = _judge(node, health)
+        is_down = status.state == NodeState.DOWN
         if name in in_maintenance and status.state not in (NodeState.MEMBER, NodeState.KEPT):
             status = _IN_MAINTENANCE
-        if status.state == NodeState.DOWN and node.failure and node.failure.template:
+        if is_down and node.failure and node.failure.template:
             node = node._replace(failure=node.failure.with_facts(is_down=True))
         problem, defect = (one.problem and replace(one.problem, nodes=(name,)) for one in (status, health))
-        records[name] = node._replace(state=status.state, problem=problem, defect=defect)
+        records[name] = node._replace(state=status.state, problem=problem, defect=defect, is_down=is_down)
     return records
 
 

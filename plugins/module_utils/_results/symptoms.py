@@ -11,7 +11,7 @@ from .._model.member_table import RUNS, UNSTARTED
 from .._model.nodes import NOT_READY, TERMINATING
 from .._model.observation import Unreachable
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
-from .._model.reasons import NodeState, Reason, Verdict
+from .._model.reasons import Reason, Verdict
 from .._model.trouble import (
     CHANGE_LIMIT,
     CLUSTER,
@@ -102,7 +102,7 @@ class Examination:
         for entry in table.voters if table else ():
             if entry.state != RUNS:
                 limit = CHANGE_LIMIT if entry.name in self._terminating else USUAL_LIMIT
-                word = "down" if self._record.nodes[entry.name].state == NodeState.DOWN else "not working"
+                word = "down" if self._record.nodes[entry.name].is_down else "not working"
                 yield entry.name, Symptom(f"the voting member {entry.name} is {word}. {_SEE_STATUS}", limit, "voter")
         for name, record in self._record.nodes.items():
             if record.step and record.step.reason == Reason.NOT_READY and (record.outsider or not record.member):
@@ -134,7 +134,7 @@ class Examination:
 
     def _describe_lost_member(self, name: str, why: Unreachable, limit: float) -> Symptom:
         """Describe a member that has worked before, without the advice on mistakes in the topology."""
-        table, is_down = self._observation.member_table, self._record.nodes[name].state == NodeState.DOWN
+        table, is_down = self._observation.member_table, self._record.nodes[name].is_down
         # Starting a server that has lost its data can destroy the other copies.
         remedy = _SEE_STATUS if table or not is_down else "Start it, or remove it from the node list"
         evidence = why.evidence[0] if why.evidence and not why.template else why.cause_or_summary

@@ -158,6 +158,7 @@ def test_rolling_restart_excuses_its_member_only_while_it_runs(life, how):
             process.communicate()
         is_over = how in ("gives up", "is killed")
         assert life.live(5, [A]) == [(3, "began", A)] * is_over
+        assert [one["reason"].startswith(f"{A} is down since ") for one in life.events()] == [True] * is_over
         assert ("may be planned" in str(life.converge(NODES)["findings"])) != is_over
         assert list(life.open_state().maintenance.unexpired_records()) == [A]
 
