@@ -329,7 +329,7 @@ def test_missing_custom_function_is_reported_with_name_arity_and_option(three_me
     result = converge_to(staying, {"prune_live": True}, disconnect=["ejabberd_cluster", "part", ["now"]], **custom)
     assert result["changed"] is False
     warning = next(warning for warning in result["warnings"] if f"{stray.name} was not pruned" in warning)
-    assert "has no function ejabberd_cluster:part/2 (topology option `disconnect`)" in warning
+    assert "has no function ejabberd_cluster:part/2 (option `disconnect`)" in warning
 
 
 def test_node_without_ejabberd_is_reported() -> None:

@@ -141,7 +141,9 @@ LINKS = {
         _NOT_CONNECTED, "the connect function returned false, and a test between the nodes found no cause"
     ),
     "connect_invalid": _failure(_NOT_CONNECTED, "the connect function returned neither true nor ok"),
-    "no_function": _failure("{nodes} cannot be managed", "{member:nodes} has no function {call} (option `{option}`)"),
+    "no_function": Template(
+        Code.STEP_FAILED, "{member:nodes} has no function {call} (option `{option}`)", needs_subject=True
+    ),
     "cookie_lost": _failure(_NOT_CONNECTED, "{member:nodes} is fenced, and has lost its original cookie", "Restart it"),
     "not_fenced": _failure(_NOT_DISCONNECTED, "the fence could not change all of the node's cookies, and was undone"),
     "not_synchronised": _failure(
