@@ -149,8 +149,8 @@ def test_loop_shows_each_failure_in_its_readiness_and_its_events(api, tmp_path_f
 
         # A secret
         loop.update_volume("secrets", "COOKIE", WRONG_COOKIE)
-        await_failure("cookie rejected")
-        await_event("Warning RoundFailed", "cookie rejected")
+        await_failure("rejected the cookie")
+        await_event("Warning RoundFailed", "rejected the cookie")
         assert 'selfheal_cluster_failed{topology="chat"} 1' in metrics()
         loop.update_volume("secrets", "COOKIE", COOKIE)
         await_recovery()

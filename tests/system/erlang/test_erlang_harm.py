@@ -274,7 +274,9 @@ def test_split_after_a_complete_connect_is_repaired_with_a_warning(five: list[Be
     wait_until(lambda: is_whole(five[1:]), 30, "the rest of the mesh")
     result = run(five, tmp_path)
     assert (result["verdict"], result["memory"]["holds"]) == ("whole", [])
-    assert any("3 of 6 links were lost" in text and "not held" in text for text in result["warnings"])
+    (suspicion,) = (one["message"] for one in result["findings"] if one["code"] == "harm_suspected")
+    assert "3 of 6 links were lost" in suspicion
+    assert any(suspicion in text for text in result["warnings"])
 
 
 @pytest.mark.parametrize("mode", ["terminating", "no-connect-all"])

@@ -107,7 +107,7 @@ def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(
         assert "connection refused" in " ".join(shown.texts("section:nth-of-type(1)")).lower()
         assert any(nodes[3].name in line for line in shown.texts(f"{chat} .entries li"))
         (command,) = shown.texts("code")
-        assert command.endswith(f"ansible-playbook -i {inventory} --limit chat selfheal.cluster.converge")
+        assert command.endswith(f"ansible-playbook -i {inventory.name} --limit chat selfheal.cluster.converge")
         _check_without_network(shown, files.page)
         samples = files.samples()
         assert samples['islands{topology="chat"}'] == 2

@@ -150,7 +150,7 @@ def test_loop_reads_a_changed_cookie_file_again(ansible: Ansible, tmp_path: Path
     with beams(2) as nodes:
         options = by_list(nodes, interval=0.5, duration=LONG)
         with run(ansible, {**options, "driver_config": {"port": nodes[0].port, "cookie_file": str(file)}}) as running:
-            assert running.shows("cookie rejected"), running.output
+            assert running.shows("rejected the cookie"), running.output
             file.write_text(COOKIE)
             assert running.shows(" recovered: "), running.output
             assert is_whole(nodes)

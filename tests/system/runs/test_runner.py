@@ -133,7 +133,7 @@ def test_runner_resolves_variables_as_an_ordinary_task_would(ansible: Ansible, t
     unreachable = dict.fromkeys(("dated", "grouped", "omitted", "undefined"), "no node answers")
     assert lines == {**unreachable, "elsewhere": "run failed", "without": "run failed"}, run.output
     assert "paused: no changes are made until 2099-12-24 18:00 UTC" in run.stdout
-    assert "app@127.0.0.9 is down" in run.stdout
+    assert re.search("^  grouped: server is down: .* at 127.0.0.9:", run.stdout, re.MULTILINE), run.output
     assert COOKIE not in run.output
 
 
@@ -153,7 +153,7 @@ def test_runner_respects_earlier_plays(ansible: Ansible, tmp_path: Path) -> None
             run = ansible.playbook([status, between, {"import_playbook": CONVERGE}], *options)
             assert run.code == 2
             assert 'selfheal_cluster_verdict{topology="chat",verdict="split"} 1' in metrics.read_text()
-            lines = [report[:2] for report in read_reports(run.stdout)]
+            lines = [report[:2] for report in read_reports(run.stdout) if report.topology != "held"]
             assert lines == [("chat", "split"), ("web", "split"), ("chat", "whole"), ("web", "run failed")], run.output
             assert not other[0].peers()
             one[0].eval(f"erlang:disconnect_node('{one[1].name}')")
@@ -419,7 +419,7 @@ def test_topology_whose_ansible_host_is_unreachable_is_reported_as_failed(ansibl
     remote = ("-e", f"ansible_connection=ssh ansible_ssh_executable={ssh}")
     run = ansible.playbook(CONVERGE, "-i", str(file), *remote, ANSIBLE_SHOW_CUSTOM_STATS="true")
     assert run.code == 4, run.output
-    assert re.search("^  chat: .*no route to host", run.stdout, re.MULTILINE), run.output
+    assert re.search("^chat: unreachable for Ansible\n  .*no route to host", run.stdout, re.MULTILINE), run.output
     assert '"verdict": "run_failed"' in run.stdout
 
 

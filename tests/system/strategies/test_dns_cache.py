@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real Erlang nodes follow a zone through a real Unbound, whose TTL is much longer than a run."""
 
-import re
 import time
 
 import pytest
@@ -49,7 +48,8 @@ def test_member_that_left_a_cached_zone_is_pruned_as_promised_or_by_the_printed_
         if delay == "10m":
             converge("-e", f"converge_remove={','.join(result['removable'])}")
         else:
-            for _run in range(int(re.search(r"after (\d) more run", result["refusal_causes"][0]["detail"])[1])):
+            (delayed,) = (one for one in result["findings"] if one["code"] == "not_yet")
+            for _run in range(delayed["facts"]["runs"]):
                 time.sleep(2)
                 converge()
         assert (is_whole(staying), set(retired.peers())) == (True, set())
