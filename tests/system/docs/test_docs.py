@@ -196,7 +196,7 @@ def _mesh_nodes(block: Block, ansible: Ansible) -> None:
 
 
 def _headlines(block: Block, ansible: Ansible) -> None:
-    headlines = [line for line in block.text.splitlines() if not line.startswith((" ", "To "))]
+    headlines = [line for line in block.text.splitlines() if not line.startswith((" ", "To ", "…"))]
     assert all(report.nodes for report in read_reports(block.text))
     assert len(read_reports(block.text)) == len(headlines)
 
