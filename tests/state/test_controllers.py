@@ -46,8 +46,8 @@ def test_pause_and_approval_by_name_reach_every_controller(controller, memory, t
 
         status = run("status", "-v").ok().output
         assert f"State: {memory} (no scheduled run has used it)" in status
-        command = shlex.split(re.search(r"now, run: (.*)", status)[1])
-        approval = command[-2:]
+        (printed,) = re.findall(r"To remove .* now, run: .*", status)
+        approval = shlex.split(printed)[-2:]
         assert approval[1] == f"converge_remove={dead}"
 
         assert "every controller" in run("pause", "-e", "for=1h", "--limit", "kv").ok().text
@@ -56,7 +56,7 @@ def test_pause_and_approval_by_name_reach_every_controller(controller, memory, t
         assert "is not a member of any topology" in run("converge", "-e", f"{approval[1]},typo").text
         assert len(hex_ids(members[0])) == 3
 
-        controller().run(*command).ok()
+        controller().paste_line(printed).ok()
         assert len(hex_ids(members[0])) == 2
         run("converge", *approval).ok()
 

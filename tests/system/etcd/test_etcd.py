@@ -297,8 +297,8 @@ def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path
             heal(members, check=True, config=urls)
         for config, problem in (
             ({}, r"(?i)set driver_config\.tls"),
-            ({"tls": {**tls, "client_cert": None}}, r"set driver_config\.tls\.client_cert"),
-            ({"tls": {"client_cert": str(ours)}}, r"set driver_config\.tls\.ca_cert"),
+            ({"tls": {**tls, "client_cert": None}}, r"Set driver_config\.tls\.client_cert"),
+            ({"tls": {"client_cert": str(ours)}}, r"Set driver_config\.tls\.ca_cert"),
         ):
             with pytest.raises(RoundError, match="none of the 3 desired nodes answered") as error:
                 heal(members, driver_config=config)

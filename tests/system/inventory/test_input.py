@@ -81,7 +81,7 @@ def test_cookie_that_yaml_turned_into_a_number_is_rejected_with_advice(ansible: 
     run = ansible.task("selfheal.cluster.membership_info", **options)
     assert run.code != 0
     assert "Quote it" in run.text
-    assert "cookie rejected" not in run.text
+    assert "matches the node's cookie" not in run.text
 
 
 @pytest.mark.parametrize("cookie", ["1234567", "ends-in-a-blank "])

@@ -172,4 +172,7 @@ def test_relative_paths_and_vault_values_work_in_process_and_as_a_module(ansible
 
 
 def _plain(result: dict[str, Any]) -> dict[str, Any]:
-    return {key: value for key, value in result.items() if key not in VOLATILE_KEYS}
+    plain = {key: value for key, value in result.items() if key not in VOLATILE_KEYS}
+    if "nodes" in plain and "verdict" in plain:
+        plain["nodes"] = [{**one, "since": bool(one["since"])} for one in plain["nodes"]]
+    return plain

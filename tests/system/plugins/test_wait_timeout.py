@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs ``membership`` with ``wait_timeout`` in a user's play, on real Erlang nodes and etcd members."""
 
-import shlex
 import time
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -136,7 +135,7 @@ def test_command_in_the_message_ends_the_pause(ansible: Ansible, tmp_path: Path)
         file = str(write(tmp_path, {"chat": static_mesh(nodes)}, "app.cluster.yml"))
         ansible.playbook("selfheal.cluster.pause", "-i", file, "-e", "for=1h").ok()
         message = result_of(ansible.task(MEMBERSHIP, "-i", file, topology="chat", wait_timeout=1))["msg"]
-        ansible.run(*shlex.split(message.rpartition("run: ")[2])).ok()
+        ansible.paste_line(message).ok()
         ansible.task(MEMBERSHIP, "-i", file, topology="chat", wait_timeout=10).ok()
         assert is_whole(nodes)
 

@@ -59,7 +59,7 @@ def test_documented_tls_and_acl_settings_work_and_wrong_settings_are_reported(tm
         for mistake, fact in (
             ({"password": "wrong-password"}, "rejected the login"),
             ({"username": None, "password": None}, "driver_config.password"),
-            ({"tls": None}, "set driver_config.tls"),
+            ({"tls": None}, "Set driver_config.tls"),
             ({"tls": {"ca_cert": ca}}, "client_cert"),
             ({"tls": {"client_cert": client}}, "ca_cert"),
         ):

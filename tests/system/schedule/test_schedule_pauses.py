@@ -221,8 +221,7 @@ def test_rolling_refuses_until_the_schedule_that_would_miss_it_is_paused(tmp_pat
             assert (succeeded, "would not see the maintenance" in output) == (False, True), output
         assert not schedule.host.exists(log)
 
-        program, *arguments = shlex.split(re.findall(r"run `([^`]+)` as root", output)[0])
-        assert program == "ansible-playbook"
+        arguments = shlex.split(re.findall(r"run `[^`]*ansible-playbook ([^`]+)` as root", output)[0])
         schedule.ansible.playbook(*arguments).ok()
         assert is_schedule_paused(schedule)
         succeeded, output = as_user(schedule, "rolling", *rolling)
