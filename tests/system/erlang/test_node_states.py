@@ -33,9 +33,10 @@ def test_each_fault_shows_in_the_nodes_and_in_the_other_keys(ansible: Ansible, t
         assert [one["action"] for one in healed["nodes"]] == [None, None, "connect", "connect"]
 
         options = static_mesh(nodes, topology="chat", memory=memory) | generated_list(tmp_path, names[:3])
+        options["policy"] = {"scope": list(chat.policy.scope)}
         play = {"hosts": "localhost", "gather_facts": False, "tasks": [{"selfheal.cluster.membership": options}]}
         retiring = ansible.playbook([play], "--check", "--diff").ok()
-        assert f"chat: {names[3]} left the source" in retiring.stdout
+        assert f"chat: {names[3]} left the source" in retiring.stdout, retiring.output
         assert "changed=0" in retiring.stdout
         generated_list(tmp_path, names)
 
