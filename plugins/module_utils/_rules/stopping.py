@@ -128,7 +128,7 @@ class StopRules:
         risks = self._apply_accept_loss(risks)
         obstacles += [risk.refusal for risk in risks if risk.refusal]
         warnings = (*self._stop_warnings(running, at_risk), *(risk.cause for risk in risks if not risk.refusal))
-        return StopDecision(tuple(dict.fromkeys(obstacles)), warnings)
+        return StopDecision(tuple({(one.code, one.reason): one for one in obstacles}.values()), warnings)
 
     def why_members_can_never_stop_together(self, names: Set[str]) -> str:
         """Return why these members could not all stop even if the cluster were healthy, or an empty string."""
