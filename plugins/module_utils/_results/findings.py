@@ -25,7 +25,7 @@ lazy from .._planner.candidates import OVERRIDABLE_REFUSALS
 lazy from .._planner.obstacles import Override
 
 _CODES: Mapping[str, Code | Reason] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
-_IN_EVERY_REPORT = (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT, *SCHEDULE_CODES)
+_IN_EVERY_REPORT = (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT, Code.APART, *SCHEDULE_CODES)
 
 
 def group_findings(findings: Iterable[Finding]) -> list[Finding]:
@@ -144,6 +144,11 @@ def is_about_unreachable_nodes(finding: Finding) -> bool:
 def is_about_broken_link(finding: Finding) -> bool:
     """Return True if the finding says why a member cannot reach a node. A refusal or a fault has the same facts."""
     return finding.code in (Code.PEER_UNREACHABLE, *NODE_CODES) and bool(finding.observer) and not finding.action
+
+
+def is_about_unready_nodes(finding: Finding) -> bool:
+    """Return True if the finding says that running nodes stay outside and unready, which no step will change."""
+    return finding.template == "members.not_ready"
 
 
 def is_repeated_by_refusal(finding: Finding, refused_as_foreign: set[str]) -> bool:
@@ -271,9 +276,11 @@ def findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
             return unstarted.issuperset(one.nodes)
         if one.code == Code.CLUSTER_FAULT:
             return has_blocked_step and one.is_table_blocker
+        if one.code == Code.APART:  # a step or its refusal names the node
+            return not is_about_unready_nodes(one)
         return is_about_broken_link(one) or is_repeated_by_refusal(one, foreign)
 
-    return (one for one in findings if not (one.is_fatal or one.code in (Code.BUSY, Code.APART) or is_repeated(one)))
+    return (one for one in findings if not (one.is_fatal or one.code == Code.BUSY or is_repeated(one)))
 
 
 def _follows_from_unreachable_nodes(finding: Finding, unreachable: Mapping[str, Finding]) -> bool:

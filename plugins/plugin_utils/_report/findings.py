@@ -10,7 +10,12 @@ from typing import NamedTuple
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES, Code, Finding
 from ...module_utils._model.reasons import NodeState, Reason
-from ...module_utils._results.findings import describe_finding, is_repeated_by_refusal, needs_subject
+from ...module_utils._results.findings import (
+    describe_finding,
+    is_about_unready_nodes,
+    is_repeated_by_refusal,
+    needs_subject,
+)
 from ...module_utils._results.operations import verb_for_action
 from .topology_result import ActionRow, TopologyResult
 lazy from ...module_utils._planner.candidates import OVERRIDABLE_REFUSALS
@@ -175,11 +180,12 @@ def reason_problems(result: TopologyResult) -> Iterator[Message]:
 
 
 def apart_problems(result: TopologyResult) -> Iterator[Message]:
-    """Yield the messages about members that lack links, which no other finding names."""
+    """Yield the messages about unready nodes and about members that lack links, which no other finding names."""
     for one in result.findings:
         members = tuple(name for name in one.nodes if name in result.nodes and result.nodes[name]["member"])
-        if one.code == Code.APART and members:
-            yield Message(describe_finding(replace(one, nodes=members), result.renderer), members)
+        names = one.nodes if is_about_unready_nodes(one) else members
+        if one.code == Code.APART and names:
+            yield Message(describe_finding(replace(one, nodes=names), result.renderer), names)
 
 
 def format_omitted(result: TopologyResult, *problems: Message) -> list[str]:

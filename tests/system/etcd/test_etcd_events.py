@@ -9,7 +9,7 @@ import pytest
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.etcd import etcds
-from tests.harness.etcd_runs import check_stop, heal, operations
+from tests.harness.etcd_runs import check_stop, heal, operations, warnings
 from tests.harness.loopback import loopback_addresses
 from tests.harness.timers import age_timers
 from tests.harness.waiting import wait_until
@@ -98,5 +98,5 @@ def test_learner_that_is_not_promoted_because_it_is_not_ready_ends_whole_until_t
         wait_until(is_running, 30, "the learner to run")
         age_timers(memory, 600)
         result = heal(members, config=config)
-        assert (result["verdict"], "list the node as ready" in str(result["reasons"])) == ("not_whole", True)
+        assert (result["verdict"], "list the node as ready" in warnings(result)) == ("not_whole", True)
         wait_until(lambda: heal([*members, new])["verdict"] == "whole", 30, "the promotion")

@@ -16,6 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.clock import iso_time
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.document.records import MaintenanceRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.hooked_runs import HookedRuns
@@ -69,6 +71,9 @@ def test_new_pod_may_stay_outside_for_ten_minutes(runs, responds):
     assert (verdict_after(runs, 1, pods(NEW)), troubles(runs)) == ("not_whole", [[NEW]])
     result, node = runs.converge(pods(NEW)), record(runs, pods(NEW), NEW)
     assert (result["converged"], result["changed"], result["rounds"]) == (False, False, 1)
+    assert any(NEW in text for text in runs.warnings), "no run can join the pod, so a task must not stay silent"
+    report = " ".join(line.text for line in format_report_table([parse_result("chat", result)]))
+    assert not responds or " ".join(report.split()).count(node["problem"]["message"].partition(" since ")[0]) == 1
     assert (node["state"], node["since"], bool(node["problem"])) == ("apart" if responds else "down", since, True)
     assert verdict_after(runs, 0, pods()) == "whole"
 
