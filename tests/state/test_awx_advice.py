@@ -39,7 +39,7 @@ def test_jobs_are_named_and_advised_in_the_terms_of_awx(relay, memory, tmp_path)
         assert "AWX job 51 has" in launch(52, "rolling", rolling_tasks=str(tasks), rolling_wait_timeout=0)
 
         paused = launch(53, "pause", **{"for": "1h"})
-        assert "(operator in AWX job 53)" in paused
+        assert "(paused by operator in AWX job 53)" in paused
         assert "No scheduled run has used this state" in paused
         launch(54, "converge", awx_job_launch_type="workflow", awx_workflow_job_launch_type="scheduled")
         assert "A scheduled run last used this state" in launch(55, "pause", **{"for": "0"})

@@ -46,7 +46,7 @@ def test_pause_and_approval_by_name_reach_every_controller(controller, memory, t
 
         status = run("status", "-v").ok().output
         assert f"State: {memory} (no scheduled run has used it)" in status
-        (printed,) = re.findall(r"To remove .* now, run: .*", status)
+        (printed,) = re.findall(r"^To remove .* from kv now, run: .*", status, re.MULTILINE)
         approval = shlex.split(printed)[-2:]
         assert approval[1] == f"converge_remove={dead}"
 

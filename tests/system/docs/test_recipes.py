@@ -40,6 +40,7 @@ def test_ec2_recipe_converges_in_a_single_run_and_in_a_loop(
         with recipe.loop("-e", "topology_duration=1h", "-e", "topology_interval=1s") as loop:
             assert loop.shows("started", 120), loop.output
             cloud.run(nodes[3].address, cluster="chat")
+            wait_whole(nodes, 120)  # a loop keeps a member that only a run by hand has seen listed
             cloud.terminate(instances[2])
             members = [*nodes[:2], nodes[3]]
             wait_whole(members, 240)

@@ -22,6 +22,7 @@ from tests.harness.waiting import wait_until
 
 MEMBERSHIP = "selfheal.cluster.membership"
 QUERY = "chat.example.net"
+KEEPS_ALL_KEYS = {"register": "result", "failed_when": "result is failed"}
 
 pytestmark = pytest.mark.long
 
@@ -72,7 +73,8 @@ def test_first_deploy_waits_only_for_the_nodes_of_the_current_host(ansible: Ansi
         assert "a real run would connect or wait" in predicted.text
 
         with _while_waiting(ansible, lambda: [node.restart() for node in nodes[:2]]):
-            run = _play(ansible, hosts, {**options, "wait_timeout": "{{ 6 if 'web3' in ansible_play_batch else 30 }}"})
+            options["wait_timeout"] = "{{ 6 if 'web3' in ansible_play_batch else 30 }}"
+            run = _play(ansible, hosts, options, task=KEEPS_ALL_KEYS)
             assert run.of("proxy", MEMBERSHIP)["verdict"] == "no_node_answers", run.output
             results = [run.of(host, MEMBERSHIP) for host in hosts]
             assert ["msg" in one for one in results] == [False, False, False, True], run.output
@@ -110,7 +112,7 @@ def test_waiting_neither_waits_for_a_removal_nor_hastens_it(ansible: Ansible) ->
         policy = {"absent_for": 2, "max_prune": "100%", "confirmations": 1}
         options = static_mesh(nodes[:2], policy=policy, wait_timeout=5)
         hosts = {"web1": nodes[0].address, "web2": nodes[1].address}
-        run = _play(ansible, hosts, options)
+        run = _play(ansible, hosts, options, task=KEEPS_ALL_KEYS)
         first, second = (run.of(host, MEMBERSHIP) for host in hosts)
         assert ("msg" in first, first["rounds"], first["extra"]) == (False, 1, [nodes[2].name]), run.output
         assert ("msg" in second, second["pruned"], second["extra"]) == (True, [], [nodes[2].name])
