@@ -146,7 +146,8 @@ def test_unreachable_pod_delays_the_run_by_only_one_timeout(pods: Pods) -> None:
 
     # The other members can still reach that node, but the driver cannot see whether its global has synchronized.
     result = pods.converge()
-    assert (result["converged"], is_whole(nodes, steady=False)) == (True, True), result
+    assert [one["state"] for one in result["nodes"]] == ["member", "member", "member", "unreachable"]
+    assert (result["refused"], result["converged"], is_whole(nodes, steady=False)) == ([], False, True), result
     wait_whole(nodes)
 
     api.heal()
