@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 namespace: selfheal
 name: cluster
-version: 4.0.0-a2
+version: 4.0.0-a3
 readme: README.md
 authors:
   - The selfheal.cluster maintainers

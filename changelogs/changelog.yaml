@@ -1868,3 +1868,116 @@ releases:
       - state-of-one-cluster.yml
       - written-lists.yml
     release_date: '2027-01-10'
+  4.0.0-a3:
+    changes:
+      breaking_changes:
+        - membership, membership_info - ``converged`` and its metric are false while
+          a node is apart, unreachable, down or unusable. To test only that no step
+          is left, check ``refused`` and the ``action`` of each entry of ``nodes``.
+        - membership, membership_info - a failed task prints its cause instead of
+          its whole result. It returns only ``msg``, ``verdict``, ``failed_on`` and
+          its changes, unless its play can read the result, as with ``failed_when``,
+          ``until``, ``rescue``, or ``ignore_errors`` and ``register``. If a later
+          play or a callback needs the other keys, ``register`` the task in a block
+          that has an ``always`` section.
+        - membership, membership_info, check - unready pods outside a mesh no longer
+          leave the verdict ``whole``. A pod that was a member makes it ``not_whole``
+          at once, and a new node after 10 minutes. Without a state, the verdict is
+          ``changing`` while most listed nodes are outside. Remove spare nodes that
+          are listed as ``not_ready``, and give a ``check`` without a state ``-e check_allow=changing``
+          to accept a large scale-up.
+        - membership, role converge - ``changed`` is reported by the hosts whose nodes
+          have joined or were pruned, so their handlers run, and by the batch's first
+          host only for other changes. If a handler must run once for each change,
+          add ``run_once`` to the task that notifies it.
+        - status, converge - only several topologies get a table, and its column NOTE
+          replaces ISLANDS, UNREACHABLE, REFUSED and DONE. A script that parses the
+          table should read the JSON file of ``check`` (``check_output``) instead.
+      bugfixes:
+        - A mesh is not ``whole`` while the members are still linked to a node that
+          is not ready and gives no answer.
+        - A printed command has ``ANSIBLE_HOME`` unless it is the default, because
+          that variable selects the state directory.
+        - A printed command has ``PUT_YOUR_VALUE_HERE`` for each of your own ``-e``
+          values, and fails until you replace it.
+        - A printed command now keeps the run's Vault password option, and what selects
+          its state and cluster, such as ``SELFHEAL_CLUSTER_MEMORY``, ``KUBECONFIG``,
+          ``K8S_AUTH_CONTEXT``, ``AWS_PROFILE`` and ``-e topology_memory``. Before,
+          it could fail or use another state.
+        - A run no longer repeats its round for ever if it cannot write its state,
+          and a member that has lost its data is still in the maintenance of a failed
+          rolling restart.
+        - A run that has waited for the lock of a state in Kubernetes now obeys a
+          pause that is set while it reads the cluster again.
+        - A scheduled run of a topology with ``become`` or a remote connection now
+          counts as scheduled. It counted as a run by hand, and so could remove a
+          member that only a newer node list has.
+        - The metrics ``connected_nodes`` and ``planned_nodes`` count every node of
+          an island that joins the cluster.
+        - The refusal ``max_prune`` counts the planned and the recent prunes separately,
+          and advises to wait only if that helps.
+        - Warnings and events call a node whose state is ``down`` down, and not unreachable.
+        - membership - the diff of a loop starts from the loop's first run, also in
+          a mesh of more than 50 nodes.
+        - membership - with ``wait_timeout``, ``timings`` is the sum of all runs of
+          the task, as it is in a loop.
+        - membership - with ``wait_timeout``, a pause that outlasts the wait is reported
+          at once, and the task fails once its node has responded for 30 seconds without
+          joining. A wait that succeeds leaves no ``run_failed`` in the history.
+        - membership, membership_info - a split has a finding, with the code ``apart``.
+        - membership, membership_info - if a node lacks some links, ``missing`` has
+          that node, and no longer its peers too.
+        - rolling, maintenance - a member is done only if the other members from before,
+          which the source still lists, are still members. A run whose last etcd member
+          restarted with ``ETCD_FORCE_NEW_CLUSTER`` used to succeed.
+      major_changes:
+        - membership, membership_info - the result has the key ``nodes``, with one
+          record for each node that is listed or is a member. The verdict, ``missing``,
+          ``extra``, ``--diff`` and the metrics are derived from these records.
+      minor_changes:
+        - A removal that waits says how often to run ``converge``, and a pause says
+          who set it.
+        - The messages of refused and delayed removals are shorter, and end with the
+          command that clears them. Under a working schedule, a delay names the time
+          by which the node will be disconnected.
+        - The messages on failed connections are shorter, and begin with the node
+          and its problem, as in ``web3 has the wrong cookie``. In ``findings``, their
+          ``evidence`` is the address.
+        - The metric ``selfheal_cluster_nodes`` counts the nodes in each state.
+        - erlang - A refusal for ``no_path`` groups the broken paths, as in ``web1,
+          web2 cannot reach web3, web4 on port 4369``.
+        - membership - ``--diff`` shows one line for each node, with its state. With
+          ``--check``, it also shows a removal that has to wait. The remarks in ``picture``
+          use the same words.
+        - membership, membership_info - ``findings`` and the warnings begin with the
+          cause of the verdict, which ``fail_on`` quotes.
+        - membership, membership_info - each record in ``nodes`` has the node's inventory
+          host in ``host``. If names and addresses do not match as they are, the controller
+          looks up at most 100 host names. The new page "Use the diff" has plays that
+          act on the records.
+        - membership_info, status - if the source is down, the nodes that it last
+          listed are still queried.
+        - nodes inventory plugin - a short run with a cluster file uses about a tenth
+          less CPU time, because Python's garbage collector skips the code that is
+          already loaded.
+        - status - older history and the place of the state appear only with ``-v``.
+          Of several topologies, the nodes are listed only with ``--limit``.
+        - 'status, converge - the report on one topology is a line such as ``chat:
+          not whole: 3 of 4 connected; web3 has the wrong cookie``, followed by the
+          problems and the next step. ``status`` also lists the nodes, with the states
+          of the result key ``nodes``. The role ``converge``, the playbook ``check``
+          and the status page show the same summary.'
+        - status, converge, check - the headline names an outage, such as Redis slots
+          that are not served.
+    fragments:
+      - connection-messages.yml
+      - node-hosts.yml
+      - node-records.yml
+      - problems.yml
+      - reports.yml
+      - round-review.yml
+      - run-totals.yml
+      - speed.yml
+      - true-verdicts.yml
+      - worst-first.yml
+    release_date: '2027-01-10'

@@ -13,7 +13,7 @@
         schedule_interval: 5m
         schedule_awx_cache: 30m  # only if no file in the project lists the nodes
         schedule_awx_host: https://awx.example.net
-        schedule_awx_image: registry.example.net/selfheal:4.0.0-a2
+        schedule_awx_image: registry.example.net/selfheal:4.0.0-a3
         schedule_awx_project_url: https://git.example.net/clusters.git
         schedule_awx_project_dir: "{{ playbook_dir }}"
         schedule_awx_state_namespace: selfheal-state

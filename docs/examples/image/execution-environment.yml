@@ -21,13 +21,13 @@ dependencies:
   # ansible-builder also installs the Python libraries that the collection declares
   galaxy:
     collections:
-      - name: collection/selfheal-cluster-4.0.0-a2.tar.gz
+      - name: collection/selfheal-cluster-4.0.0-a3.tar.gz
         type: file
   # All libraries have wheels for amd64 and arm64. On other platforms, delete this key.
   exclude:
     system: [gcc, python3-dev]
 additional_build_files:
-  - src: selfheal-cluster-4.0.0-a2.tar.gz
+  - src: selfheal-cluster-4.0.0-a3.tar.gz
     dest: collection
 additional_build_steps:
   prepend_base:

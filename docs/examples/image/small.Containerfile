@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # A small image for a schedule in Kubernetes, with the libraries for Kubernetes and DNS. It has no SSH client and no
 # database libraries, and AWX cannot use it. It contains the collection's tarball from this directory.
-#   podman build --file small.Containerfile --tag selfheal:4.0.0-a2-small .
+#   podman build --file small.Containerfile --tag selfheal:4.0.0-a3-small .
 FROM docker.io/library/python:3.15-slim-trixie AS base
 # The root file system of a pod is read-only, so all bytecode is compiled here, and in the next stage.
 RUN python3 -m compileall -q /usr/local/lib/python3.15 \
@@ -11,7 +11,7 @@ RUN python3 -m compileall -q /usr/local/lib/python3.15 \
 ENV PATH=/opt/ansible/bin:$PATH LC_ALL=C.UTF-8
 
 FROM base AS build
-COPY selfheal-cluster-4.0.0-a2.tar.gz /tmp/
+COPY selfheal-cluster-4.0.0-a3.tar.gz /tmp/
 # The collection does not use the asyncio half of the Kubernetes client.
 RUN python3 -m venv /opt/ansible \
     && pip install --no-cache-dir --no-compile 'ansible-core~=2.22.0' 'dnspython>=2.7' 'kubernetes>=37' websockets \
