@@ -16,7 +16,7 @@ from tests.harness.etcd_runs import warnings
 from tests.harness.mongodb import KEY, Mongod, heal, initiate, mongods, wait_until_missed
 from tests.harness.paths import ROOT
 from tests.harness.processes import output_of
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import scaled, wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.isolated]  # mongosh looks for updates on the internet
 
@@ -36,6 +36,7 @@ def _programs(monkeypatch: pytest.MonkeyPatch) -> None:
         subprocess.run(["npm", "install", "--ignore-scripts", "--no-audit", "--prefix", place, MONGOSH], check=True)
 
 
+@pytest.mark.timeout(scaled(600))  # the first run also installs the programs
 def test_printed_commands_work_with_tls_and_a_login(tmp_path: Path) -> None:
     authority = CertificateAuthority(tmp_path)
     files = {"tlsCAFile": str(authority.certificate), "tlsCertificateKeyFile": str(authority.issue("controller"))}

@@ -224,7 +224,7 @@ class TestCleanup:
         with kube_api(tls=False) as api:
             before = ResourceSnapshot()
             api.answer(modified(1001), watch=True)
-            with watching(params_of(api)) as record:
+            with watching(params_of(api, timeout=10 * BUSY)) as record:
                 wait_until(lambda: len(api.requests) > 200, 100, "200 connections")
                 early = objects()
                 wait_until(lambda: len(api.requests) > 1200, 100, "1200 connections")
