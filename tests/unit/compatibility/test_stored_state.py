@@ -63,7 +63,7 @@ LISTED = frozenset({"app@10.0.0.1", "app@10.0.0.2"})
         ({"known": {"1": "a", "2": "b"}}, "cluster", records.KnownCluster("", {"1": "a", "2": "b"})),
         ({"known": {"1": "a"}}, "cluster", None),
         (
-            {"timed_pods": {"a": "uid"}, "troubles": [{"a": [9.0, 609.0, ""]}, {}, {}, {}]},
+            {"timed_pods": {"a": "uid", "b": "no timer"}, "troubles": [{"a": [9.0, 609.0, ""]}, {}, {}, {}]},
             "outside",
             {"uid": records.OutsideSince(9.0, True)},
         ),

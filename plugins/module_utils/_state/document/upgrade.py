@@ -34,7 +34,8 @@ def upgrade(stored: Mapping[str, Any]) -> dict[str, Any]:
         when = stored["saved"]["time"]
         upgraded["removed"] = {name: [when - age, "an earlier run", ""] for name, age in stored["left"].items()}
     if pods := stored.get("timed_pods"):
-        upgraded["outside"] = {uid: [stored["troubles"][0][name][0], True] for name, uid in pods.items()}
+        timers = stored["troubles"][0]
+        upgraded["outside"] = {uid: [timers[name][0], True] for name, uid in pods.items() if name in timers}
     if len(stored.get("intent") or ()) == 4:
         upgraded["intent"] = [*stored["intent"], "", ""]
     _owner, events, attempts, holder, until, *_missed = stored.get("backlog") or ("", (), 0, "", 0.0)
