@@ -22,6 +22,8 @@ if TYPE_CHECKING:
 
 _PLAIN_VALUE = re.compile(r"[\w@.:%\[\]/+,-]+")
 """The values that Ansible does not split or evaluate on the command line."""
+_END_OF_YEAR_9999 = 253402300799
+"""The last time that ``datetime`` can hold. A pause or a maintenance may be set to last longer."""
 
 
 def format_extra_variables(variables: Mapping[str, object]) -> str:
@@ -106,7 +108,7 @@ class Renderer:
         """Return the template's step with the facts filled in. A step whose purpose is empty does not apply."""
         step, fields = find_template(finding.template).step, _fields(finding)
         if isinstance(step, Wait):
-            return Wait(datetime.fromtimestamp(math.ceil(fields[step.until]), UTC).strftime("%Y-%m-%dT%H:%M:%SZ"))
+            return Wait(_to_datetime(math.ceil(fields[step.until])).strftime("%Y-%m-%dT%H:%M:%SZ"))
         if not step or not (purpose := self._format(step.purpose, finding)):
             return None
         exact = _ArgumentFormatter(self)
@@ -120,13 +122,17 @@ class Renderer:
 
     def format_time(self, time: float, spec: str = "time") -> str:
         """Format a Unix time. The date is shown unless it is today's."""
-        moment = datetime.fromtimestamp((math.ceil if spec == "due" else math.floor)(time / 60) * 60, UTC)
-        is_today = self.now is not None and moment.date() == datetime.fromtimestamp(self.now, UTC).date()
+        moment = _to_datetime((math.ceil if spec == "due" else math.floor)(time / 60) * 60)
+        is_today = self.now is not None and moment.date() == _to_datetime(self.now).date()
         form = "%H:%M" if is_today else "%Y-%m-%d %H:%M"
         return moment.strftime(form if spec == "clock" else f"{form} UTC")
 
     def _format(self, text: str, finding: Finding) -> str:
         return _TextFormatter(self).vformat(text, (), _fields(finding))
+
+
+def _to_datetime(time: float) -> datetime:
+    return datetime.fromtimestamp(min(time, _END_OF_YEAR_9999), UTC)
 
 
 class _Nodes(tuple[str, ...]):

@@ -201,7 +201,7 @@ def test_member_that_only_another_list_has_had_needs_its_name(discovery, seen, p
     ("missing", "restarted", "policy", "expected"),
     [
         (299.0, GONE, {}, ("not_yet", "the schedule lists it")),
-        (299.0, name(5), {}, ("not_yet", "more run")),
+        (299.0, name(5), {}, ("not_yet", "can be")),
         (300.0, GONE, {}, ("not_desired", "does not list")),
         (0.0, GONE, NAMED, ("not_desired", "does not list")),
     ],
@@ -209,7 +209,7 @@ def test_member_that_only_another_list_has_had_needs_its_name(discovery, seen, p
 def test_no_time_is_promised_while_a_schedule_restarts_the_delay(missing, restarted, policy, expected):
     evidence = {"missing": {GONE: missing}, "restarted": {restarted: Refusal("the schedule lists it", Reason.NOT_YET)}}
     action = decide(seen=DEAD, evidence=evidence, **DELAY, **policy)
-    texts = ("the schedule lists it", "more run", "does not list")
+    texts = ("the schedule lists it", "can be", "does not list")
     assert (action.reason, *(text for text in texts if text in action.detail)) == expected
 
 
@@ -246,7 +246,8 @@ def test_handover_keeps_a_member_unless_the_schedule_itself_restarts_its_timer(f
     [(names(4), NAMED, "prune"), (names(4), {"prune_live": True}, "claimed"), (names(5), NAMED, "claimed")],
 )
 def test_name_overrides_only_the_claim_of_the_topology_before_an_edit(before_edit, policy, expected):
-    assert fate(evidence={"claimed": {GONE: "why"}, "claimed_before_edit": before_edit}, **policy) == expected
+    claimed = {GONE: Refusal("why", Reason.CLAIMED)}
+    assert fate(evidence={"claimed": claimed, "claimed_before_edit": before_edit}, **policy) == expected
 
 
 @pytest.mark.parametrize(("lost", "cause"), [(True, "driver_config.lost has"), (False, "the source does not list")])

@@ -85,7 +85,7 @@ def test_join_postpones_the_search_only_if_another_round_follows(tmp_path, optio
     scene = deployed(tmp_path)
     result = scene.converge([*GREEN, X], changed=asyncio.Event(), **options)
     apart = ["apart"] if options.get("check") else []
-    assert (findings(result), scene.polls) == (["former_members", *apart], [0] * rounds)
+    assert (findings(result), scene.polls) == ([*apart, "former_members"], [0] * rounds)
 
 
 @pytest.mark.parametrize("listed", [GREEN, [*GREEN, X]])

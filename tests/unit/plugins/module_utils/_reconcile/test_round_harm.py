@@ -169,7 +169,7 @@ def test_run_without_a_state_reports_that_it_cannot_hold_the_step(tmp_path):
 
 def test_held_node_is_disconnected_once(held):
     result = held.converge(LISTED)
-    assert (result["changed"], result["islands"], findings(result)) == (True, [[*THREE], [X]], [*HELD, "held"])
+    assert (result["changed"], result["islands"], findings(result)) == (True, [[*THREE], [X]], ["held", *HELD])
     held.cluster.complete([A, X])
     held.converge(LISTED)
     assert held.driver.undone == [X]

@@ -160,7 +160,7 @@ def test_loop_connects_a_node_at_once_but_removes_none_beside_a_stalled_holder(t
 def test_any_other_connect_waits_for_the_lock_until_the_timeout(tmp_path, lease, is_loop, stalls, rules):
     scene, lease.stalls = Scene(tmp_path, Erlang(THREE, [X], **rules)), stalls
     result = scene.converge([*THREE, X], changed=asyncio.Event() if is_loop else None)
-    assert (scene.steps, scene.seconds, findings(result)) == ([], 1, ["busy", "apart"])
+    assert (scene.steps, scene.seconds, findings(result)) == ([], 1, ["apart", "busy"])
 
 
 @pytest.mark.parametrize("event", ["stalls", "ends"])

@@ -62,7 +62,7 @@ def test_read_only_runs_advance_the_absence_timer_and_reset_it_if_the_member_is_
     result = runs.converge(names(1, 2, 3, 4))
     assert refusals(result) == {name(5): "not_yet"}
     assert result["memory"]["missing"] == {name(5): "2027-01-15T08:10:00Z"}
-    assert "at 2027-01-15 08:10, and can be disconnected at 2027-01-15 08:20 UTC" in " ".join(runs.warnings)
+    assert "at 2027-01-15 08:10, and can be disconnected after 2027-01-15 08:20 UTC" in " ".join(runs.warnings)
 
 
 @pytest.mark.parametrize("doubtful", [Discovery.failed(["SERVFAIL"]), Discovery.partial(discovered(1).nodes, ["half"])])
