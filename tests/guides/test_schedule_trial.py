@@ -35,7 +35,7 @@ def test_trial_finds_a_missing_vault_password_and_a_job_runs_the_project(tmp_pat
         assert api.request("GET", f"{batch}/cronjobs")["items"] == []
 
         run = schedule.run("-v").ok()
-        assert "chat: split" in run.text, run.output
+        assert "chat split" in run.text, run.output
         config_maps = api.request("GET", "/api/v1/namespaces/default/configmaps")["items"]
         assert {one["metadata"]["name"] for one in config_maps} <= {NAME, "kube-root-ca.crt"}, "no state is stored"
         assert [secret for secret in (PASSWORD, COOKIE) if secret in run.output + json.dumps(config_maps)] == []

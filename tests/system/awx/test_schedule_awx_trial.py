@@ -40,7 +40,7 @@ def test_trial_job_decrypts_the_inventory_and_finds_a_missing_hook(schedule: Sch
     assert run.code != 0, run.output
     assert "the trial run failed: topology 'web': on_leave: the file" in run.text
     assert 'ab"sent.yml' in run.text
-    assert "chat: no node answers" in run.text, run.output
+    assert "chat no node answers" in run.text, run.output
     assert PASSWORD not in run.output
     assert controller.all("job_templates") == []
 

@@ -292,7 +292,7 @@ def test_trial_runs_the_project_in_the_sandbox_and_a_failed_one_changes_nothing(
     options["schedule_inventories"] = [str(place / name) for name in OPTIONS["inventories"]]
     schedule.ansible.environment["ANSIBLE_CONFIG"] = str(place / "ansible.cfg")
     run = schedule.apply(**options).ok()
-    assert "chat: split" in run.text, run.output
+    assert "chat split" in run.text, run.output
     wait(host, lambda: HOOK_OUTPUT in service_log(host), "the hook")
     assert is_whole(nodes[:2])
     assert changed(schedule.apply(**options)) == 0

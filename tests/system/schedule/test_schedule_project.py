@@ -26,7 +26,7 @@ def test_cron_job_runs_the_project_and_survives_a_failed_trial(tmp_path: Path) -
         host, files = schedule.host, project_files(nodes)
         write_project(tmp_path, {**files, "inventory/old/hosts.ini": "old.example.net"})
         run = schedule.apply("-vvv", "--diff").ok()
-        assert "chat: split" in run.text
+        assert "chat split" in run.text
         assert PASSWORD not in run.output
         assert COOKIE not in run.output
         assert host.run("ls", "-A", HOME).stdout == "", "the trial stores nothing"
