@@ -63,7 +63,7 @@ def _on_one_host(commands: Commands, file: Path, size: int, runs: int) -> Iterat
     )
     debug = seconds.pop(_DEBUG)
     for name, ours in seconds.items():
-        goal = 1.8 if "module" in name else 2.1
+        goal = 2.2 if "module" in name else 2.5
         yield Finding(f"{name}: CPU time", size, {"ours": ours, _DEBUG: debug}, goals={_DEBUG: goal})
 
 
@@ -77,7 +77,7 @@ def _on_many_hosts(commands: Commands, file: Path, count: int, runs: int) -> Ite
             _AS_MANY: partial(play, commands.write("debug.yml", debug)),
         }
         yield Finding(
-            f"{name} in a play of many hosts: CPU time", count, _cpu_times(runs, rivals), goals={_AS_MANY: 1.5}
+            f"{name} in a play of many hosts: CPU time", count, _cpu_times(runs, rivals), goals={_AS_MANY: 1.8}
         )
 
 
